@@ -21,7 +21,7 @@ use netenf_workflow::UserMessage;
 
 use super::object_files::read_files;
 use super::object_source::{self, Origin};
-use super::renderer::{RenderArgs, require_rendered};
+use super::renderer::{Renderer, require_rendered};
 use super::repository::{RepositoryArgs, is_folder};
 use super::state_args::StateArgs;
 use crate::error::CommandError;
@@ -99,12 +99,13 @@ impl ClusterObjects {
             namespace,
         )?;
         self.policies_of_state = self.policies.len();
-        if !files.is_empty() {
+        let renderers = state.rendered.renderers(namespace.unwrap_or("default"));
+        if !files.is_empty() || !renderers.is_empty() {
             let deployed = self.index.deployed();
             self.read(files, ("--filename", repository), namespace)?;
+            self.render(renderers, namespace)?;
             self.index.roll_out(deployed);
         }
-        self.render(&state.rendered, namespace)?;
         if let (Some(plugin), Enforcer::Absent { why }) =
             (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))
         {
@@ -214,8 +215,12 @@ impl ClusterObjects {
     }
 
     /// Adds the objects of a kustomization or a chart.
-    fn render(&mut self, args: &RenderArgs, namespace: Option<&str>) -> Result<(), CommandError> {
-        for renderer in args.renderers(namespace.unwrap_or("default")) {
+    fn render(
+        &mut self,
+        renderers: Vec<Renderer<'_>>,
+        namespace: Option<&str>,
+    ) -> Result<(), CommandError> {
+        for renderer in renderers {
             let (name, count) = (renderer.name(), self.count);
             // Reading from memory does not fail.
             drop(self.read_text(&name, &mut renderer.run()?.as_slice(), namespace));

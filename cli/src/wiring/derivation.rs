@@ -20,6 +20,7 @@ use serde_json::{Value, json};
 
 use super::cluster_state::GET_STATE;
 use super::object_files::read_files;
+use super::policies::ReferencedObjects;
 use crate::error::CommandError;
 
 mod running;
@@ -268,22 +269,26 @@ impl Inputs {
     }
 
     /// The objects that policies of network plugins and meshes refer to.
-    pub(crate) fn referenced_objects(&self) -> Vec<Object> {
-        let all = self.cluster.objects.iter().chain(&self.manifests.objects);
-        let referenced = all.filter(|document| match document.kind() {
+    pub(crate) fn referenced_objects(&self) -> ReferencedObjects {
+        let is_referenced = |document: &&Document| match document.kind() {
             "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" | "Pod"
             | "ReplicaSet" | "Deployment" | "StatefulSet" | "DaemonSet" => true,
             "ConfigMap" => [CILIUM_SETTINGS, "istio"].contains(&document.name()),
             _ => false,
-        });
-        let objects = referenced.filter_map(|document| {
+        };
+        let parse = |document: &Document| {
             let mut value = document.value.clone();
             if !["Namespace", "Node"].contains(&document.kind()) {
                 value["metadata"]["namespace"] = (*document.namespace).into();
             }
             parse_object(document.kind(), value).ok()
+        };
+        let [cluster, manifests] = [&self.cluster, &self.manifests]
+            .map(|documents| documents.objects.iter().filter(is_referenced).filter_map(parse));
+        let (workloads, others) = manifests.partition(|object| {
+            matches!(object, Object::Deployment(_) | Object::StatefulSet(_) | Object::DaemonSet(_))
         });
-        objects.collect()
+        ReferencedObjects { base: cluster.chain(others).collect(), workloads }
     }
 
     /// The native objects for `policies`. Promoted workloads stay out of those for applications.

@@ -80,6 +80,15 @@ struct Sources {
     is_incomplete: bool,
 }
 
+/// Objects that policies may refer to.
+#[derive(Default)]
+pub(crate) struct ReferencedObjects {
+    /// Objects that are read with the policies replace these.
+    pub(super) base: Vec<Object>,
+    /// The workloads of manifests, which replace the deployed ones.
+    pub(super) workloads: Vec<Object>,
+}
+
 // === impl PolicyInput ===
 
 impl PolicyInput {
@@ -107,12 +116,11 @@ impl PolicyInput {
         Ok(policies)
     }
 
-    /// Like [`Self::read`], with `objects` that the policies may refer to. Those that are read replace
-    /// them.
+    /// Like [`Self::read`], with `objects` that the policies may refer to.
     pub(crate) fn read_beside(
         &self,
         global: &GlobalArgs,
-        objects: Vec<Object>,
+        objects: ReferencedObjects,
     ) -> Result<LoadedPolicies, CommandError> {
         let loaded = self.read_sources(global, objects)?.policies(PolicyScope::InForce);
         report_diagnostics(loaded.diagnostics.iter());
@@ -132,7 +140,7 @@ impl PolicyInput {
                 (input.load(&GlobalArgs { dir: None, ..global.clone() })?, self.load(global)?)
             }
             None => {
-                let sources = self.read_sources(global, Vec::new())?;
+                let sources = self.read_sources(global, ReferencedObjects::default())?;
                 (
                     sources.policies(PolicyScope::InForce),
                     sources.policies(PolicyScope::AssumeProtect),
@@ -151,13 +159,13 @@ impl PolicyInput {
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let scope =
             if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
-        Ok(self.read_sources(global, Vec::new())?.policies(scope))
+        Ok(self.read_sources(global, ReferencedObjects::default())?.policies(scope))
     }
 
     fn read_sources(
         &self,
         global: &GlobalArgs,
-        known: Vec<Object>,
+        known: ReferencedObjects,
     ) -> Result<Sources, CommandError> {
         let has_store = global.folder().is_some() || global.cluster.is_some();
         let is_installed =
@@ -186,12 +194,17 @@ impl PolicyInput {
     fn read_objects(
         &self,
         global: &GlobalArgs,
-        known: Vec<Object>,
+        known: ReferencedObjects,
     ) -> Result<ClusterObjects, CommandError> {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
-        objects.index = Index::of(known);
+        objects.index = Index::of(known.base);
         objects.load(global.cluster.as_ref(), (&self.state, &self.filename), namespace)?;
+        if !known.workloads.is_empty() {
+            let deployed = objects.index.deployed();
+            known.workloads.into_iter().for_each(|workload| objects.index.apply(workload));
+            objects.index.roll_out(deployed);
+        }
         objects.notes.iter().for_each(|note| report_note(note));
         add_operands(&mut objects, namespace);
         let (state, files) = objects.policies.split_at(objects.policies_of_state);

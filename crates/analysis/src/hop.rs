@@ -13,6 +13,8 @@ use netenf_learn::{PeerType, Workload};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, MeshMode, PodEndpoint, Protocol};
 
+pub(crate) mod unproxied;
+
 /// The ports that every version of Linkerd sends through its proxy's port, unless it is configured
 /// otherwise (Linkerd's documentation, "TCP Proxying and Protocol Detection").
 pub(crate) const LINKERD_OPAQUE_PORTS: [u16; 8] = [25, 587, 3306, 4444, 5432, 6379, 9300, 11211];
@@ -41,6 +43,8 @@ pub enum Detour {
     ServicePort(u16),
     /// A Service that sends the connection back to the client's own pod.
     Hairpin,
+    /// No proxy, since the client excludes the port from its own.
+    Unproxied,
 }
 
 /// What carries the TCP connections of an endpoint.
@@ -107,6 +111,7 @@ impl fmt::Display for Detour {
                     "the network plugin checks egress on the Service's port {port}, address and selector"
                 )
             }
+            Self::Unproxied => formatter.write_str("an annotation of the client excludes the port from its proxy, so it has no mesh identity"),
             Self::Hairpin => formatter.write_str("the pod calls itself through a Service"),
         }
     }

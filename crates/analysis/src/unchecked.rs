@@ -1,7 +1,8 @@
 //! Declared connections of which too little is known for a verdict.
 
 use netenf_learn::Workload;
-use netenf_policy::{Direction, Endpoint, TransportSet};
+use netenf_objects::Index;
+use netenf_policy::{Direction, Endpoint, Protocol, TransportSet};
 
 use crate::preflight::Certainty;
 
@@ -39,4 +40,23 @@ pub struct UncheckedConnection {
     pub certainty: Certainty,
     /// What a person can do if it may be denied.
     pub fix: &'static str,
+}
+
+/// A declared call to a Service that lacks the port, or pods.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct UnroutableCall {
+    /// The caller.
+    pub client: Workload,
+    /// The Service.
+    pub service: Workload,
+    /// The protocol, and the port of the Service.
+    pub transport: (Protocol, u16),
+}
+
+impl UnroutableCall {
+    /// Whether the cluster's pods and endpoints give it no route either.
+    pub fn is_confirmed_by(&self, index: &Index) -> bool {
+        let service = (&*self.service.namespace, &*self.service.name);
+        matches!(index.route_to_service(service, self.transport), Some(Err(_)))
+    }
 }

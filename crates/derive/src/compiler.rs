@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use netenf_analysis::unchecked::UnroutableCall;
 use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
 use crate::application::Application;
 use crate::document::Document;
-use crate::edge::Evidence;
+use crate::edge::{Confidence, Evidence};
 use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::options::Options;
@@ -37,6 +38,7 @@ pub(crate) struct Compiler<'a, 'b> {
     pub(crate) enforcer: Plugin,
     pub(crate) edges: Edges,
     gaps: Vec<Gap>,
+    pub(crate) unroutable: BTreeSet<UnroutableCall>,
     pub(crate) applications: Vec<Application>,
     /// The ports and unknown peers for which an intent says that nothing is missing.
     pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
@@ -63,6 +65,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
             enforcer,
             edges: BTreeMap::new(),
             gaps: Vec::new(),
+            unroutable: BTreeSet::new(),
             applications: Vec::new(),
             ignored: BTreeSet::new(),
             public_hosts: BTreeSet::new(),
@@ -217,6 +220,10 @@ impl<'a, 'b> Compiler<'a, 'b> {
             );
             self.report_unknown_backend(service, backend);
         }
+        let lacks_pods = matches!(&service.backends[..], [only] if self.inventory.workloads[only].origin == Origin::Service);
+        if (found.is_empty() || lacks_pods) && evidence.confidence != Confidence::Hint {
+            self.unroutable.extend(unroutable_call(source, service, choice));
+        }
         if found.is_empty() {
             let cause = match service.chosen_ports(choice).first() {
                 _ if service.backends.is_empty() => "has no selector and no endpoints".to_owned(),
@@ -274,6 +281,22 @@ impl<'a, 'b> Compiler<'a, 'b> {
             self.report(FindingKind::NoBackend, describe(&backend.id), message);
         }
     }
+}
+
+fn unroutable_call(
+    source: &EdgeEnd,
+    service: &Service<'_>,
+    choice: PortChoice<'_>,
+) -> Option<UnroutableCall> {
+    let EdgeEnd::Workload(client) = source else { return None };
+    let port = match (service.chosen_ports(choice).first(), choice) {
+        (Some(listed), _) => listed.port,
+        (None, PortChoice::Number(number)) => Port::tcp(number),
+        (None, PortChoice::Exact(port)) => port,
+        (None, PortChoice::All | PortChoice::Name(_)) => return None,
+    };
+    let service = WorkloadId::new(service.namespace.clone(), "Service", &*service.name);
+    Some(UnroutableCall { client: client.clone(), service, transport: (port.protocol, port.first) })
 }
 
 /// The ports that a client reaches if no proxy translates them.

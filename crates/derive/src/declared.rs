@@ -1,5 +1,6 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -7,12 +8,12 @@ use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
 use netenf_analysis::preflight::{Certainty, DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
-use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
+use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableCall};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{may_declare, take_items};
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol};
+use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, SIDECAR_PORTS};
 use serde_json::Value;
 
 use crate::{
@@ -39,6 +40,8 @@ pub struct Declared {
     pub operands: Vec<(Workload, PodEndpoint)>,
     /// The others.
     pub unchecked: Vec<UncheckedConnection>,
+    /// The calls that reach no pod, whatever the policies are.
+    pub unroutable: BTreeSet<UnroutableCall>,
 }
 
 impl Declarations {
@@ -116,7 +119,12 @@ impl Declarations {
                     || is_to_unknown_host(edge)
                     || is_service_without_pods(&derivation, &edge.destination)
                 {
-                    add(edge, UncheckedKind::Incomplete);
+                    let is_to_sidecar = edge.has_rule(Rule::Scrape)
+                        && edge.port.is_some_and(|port| SIDECAR_PORTS.contains(&port.first));
+                    add(
+                        edge,
+                        if is_to_sidecar { UncheckedKind::Mesh } else { UncheckedKind::Incomplete },
+                    );
                 }
                 declared.connections.extend(connection);
             }
@@ -124,6 +132,8 @@ impl Declarations {
         declared
             .unchecked
             .extend(index.top_workloads().flat_map(|workload| probes(index, workload)));
+        declared.unroutable = derivation.unroutable;
+        declared.unroutable.retain(|call| call.is_confirmed_by(index));
         declared
     }
 

@@ -44,6 +44,7 @@ pub struct Derivation<'a> {
     /// The connections of workloads whose other end is [unknown](EdgeEnd::Unknown), sorted. Each has
     /// a finding, and is uncovered in the workload's policy.
     pub gaps: Vec<Edge>,
+    pub(crate) unroutable: BTreeSet<netenf_analysis::unchecked::UnroutableCall>,
     /// What a person should check, the most severe first.
     pub findings: Vec<Finding>,
     /// The number of objects of each kind that no rule reads.

@@ -89,7 +89,8 @@ pub fn derive<'a>(
     coverage::lower_findings_of_tests(&mut compiler);
 
     let service_edges = to_list(service_address::edges(&compiler));
-    let Compiler { edges, bindings, mut findings, ignored, applications, .. } = compiler;
+    let Compiler { edges, bindings, mut findings, ignored, applications, unroutable, .. } =
+        compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
     Ok(Derivation {
@@ -104,6 +105,7 @@ pub fn derive<'a>(
         namespace_labels: inventory.namespaces,
         edges: to_list(edges),
         gaps: to_list(gaps),
+        unroutable,
         unrendered,
         ignored,
         bindings,

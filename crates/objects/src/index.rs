@@ -56,6 +56,7 @@ mod pod_networks;
 mod pod_traits;
 mod policy;
 mod probe;
+mod proxy_annotations;
 mod rollout;
 mod route;
 mod schedule;
@@ -75,6 +76,7 @@ use istio::IstioObjects;
 pub use native_policy::is_written_by_us;
 pub use platform::Served;
 use probe::ProbePorts;
+use proxy_annotations::ProxyAnnotations;
 pub use rollout::Deployed;
 pub use route::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use service_endpoint::{EndpointState, ServiceEndpoint};
@@ -92,6 +94,8 @@ const MAX_OWNER_DEPTH: usize = 8;
 pub struct Index {
     change_count: ChangeCount,
     namespaces: BTreeMap<Arc<str>, Labels>,
+    /// Those of them whose pods get Linkerd's proxy.
+    linkerd_namespaces: BTreeSet<Arc<str>>,
     /// Kinds and names of the objects of each namespace that has any.
     objects_by_namespace: BTreeMap<Arc<str>, BTreeSet<KindAndName>>,
     pods: HashMap<ObjectKey, Pod>,
@@ -109,6 +113,8 @@ pub struct Index {
     /// Pods by their service account.
     pods_by_service_account: HashMap<ObjectKey, BTreeSet<ObjectKey>>,
     workloads: BTreeMap<Workload, WorkloadEntry>,
+    /// Those of them with annotations for a proxy.
+    annotated_workloads: BTreeSet<Workload>,
     deleted_workloads: HashMap<Workload, deleted_workload::Deletion>,
     services: BTreeMap<ObjectKey, Service>,
     services_by_address: HashMap<IpAddr, SmallSet<ObjectKey>>,
@@ -189,7 +195,7 @@ struct Pod {
     owner: Workload,
     host_network: bool,
     has_own_resolver: bool,
-    refuses_sidecar: bool,
+    proxy: ProxyAnnotations,
     node: Option<Arc<str>>,
     phase: Phase,
     addresses: Vec<IpAddr>,
@@ -257,7 +263,7 @@ struct WorkloadEntry {
     account: Option<Arc<str>>,
     host_network: bool,
     has_own_resolver: bool,
-    refuses_sidecar: bool,
+    proxy: ProxyAnnotations,
     origin: Origin,
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapshot};
-use netenf_analysis::unchecked::UncheckedKind;
+use netenf_analysis::unchecked::{UncheckedKind, UnroutableCall};
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_policy::{Endpoint, PolicyObject};
@@ -36,6 +36,8 @@ pub struct Drafted {
     pub workloads: BTreeSet<Workload>,
     /// Its changed Sidecars of Istio that limit which Services their pods see.
     pub sidecars: Vec<String>,
+    /// The calls that lead to no pod only with it.
+    pub unroutable: BTreeSet<UnroutableCall>,
     /// Whether one of its policies is not evaluated as it is written.
     pub has_fault: bool,
 }
@@ -141,6 +143,7 @@ impl Before {
         };
         effect.doubts.extend(unchecked::warnings(input, drafted, &scope, &effect, policies, &new));
         effect.doubts.extend(services.warnings(&UsedServices::new(input, &new), index));
+        effect.doubts.extend(drafted.unroutable.iter().map(rerouting::unroutable_call));
         effect.doubts.extend(rerouting::changed_pods(
             input,
             &drafted.workloads,

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use ipnet::IpNet;
 
 use crate::address_range::split_at_blocks;
+use crate::condition::Truth;
 use crate::direction::Direction;
 use crate::dns::DomainName;
 use crate::explanation::DecisionReason;
@@ -15,6 +16,7 @@ use crate::label::Labels;
 use crate::mesh::MeshMode;
 use crate::pod_set::PodLabels;
 use crate::port::{NamedPort, Protocol};
+use crate::unproxied::UnproxiedPorts;
 
 /// The name of [`Endpoint::api_server`]. No node can have it.
 pub const API_SERVER_NODE: &str = "_apiserver";
@@ -89,6 +91,8 @@ pub struct PodTraits {
     pub account_labels: Option<Labels>,
     /// Whether and how it is in the mesh, if that is known.
     pub mesh: Option<MeshMode>,
+    /// The ports that it excludes from its proxy.
+    pub unproxied: Option<Arc<UnproxiedPorts>>,
     /// Set if the endpoint stands for the waypoint in front of the pod.
     pub waypoint: Option<Waypoint>,
     /// Whether policies also decide about connections from its own node.
@@ -152,10 +156,20 @@ impl Endpoint {
         self.as_pod().is_some_and(|pod| pod.traits.possible_networks.is_some())
     }
 
-    /// An address in `blocks`, and not in `except`, that a pod without a known one may have.
-    /// Blocks of fewer than 256 addresses name single hosts.
-    pub fn possible_address_in(&self, blocks: &[IpNet], except: &[IpNet]) -> Option<IpAddr> {
-        let networks = self.as_pod()?.traits.possible_networks.as_deref()?;
+    /// Whether a pod without a known address is in `blocks`, and not in `except`. It is certain only
+    /// for blocks of all addresses. Blocks of fewer than 256 addresses name single hosts.
+    pub fn may_be_in(&self, blocks: &[IpNet], except: &[IpNet]) -> Truth<'static> {
+        let Some(networks) = self.as_pod().and_then(|pod| pod.traits.possible_networks.as_deref())
+        else {
+            return Truth::No;
+        };
+        let is_covered = |network: &IpNet| {
+            blocks.iter().any(|block| block.prefix_len() == 0 && block.contains(network))
+                && !except.iter().any(|gap| gap.contains(network) || network.contains(gap))
+        };
+        if networks.iter().all(is_covered) {
+            return Truth::Yes;
+        }
         let wide = blocks.iter().filter(|block| block.max_prefix_len() - block.prefix_len() >= 8);
         let overlaps = wide.flat_map(|block| {
             networks.iter().filter_map(move |network| {
@@ -166,14 +180,16 @@ impl Endpoint {
                 }
             })
         });
-        let ranges = overlaps.flat_map(|overlap| {
+        let mut ranges = overlaps.flat_map(|overlap| {
             let parts =
                 split_at_blocks(&except.iter().chain([overlap]).copied().collect::<BTreeSet<_>>());
             parts.into_iter().filter(|range| overlap.contains(&range.first))
         });
-        ranges
-            .map(|range| range.first)
-            .find(|address| !except.iter().any(|gap| gap.contains(address)))
+        if ranges.any(|range| !except.iter().any(|gap| gap.contains(&range.first))) {
+            Truth::Maybe("its blocks may contain a pod whose address is not known")
+        } else {
+            Truth::No
+        }
     }
 
     /// The named ports of a pod.

@@ -27,6 +27,7 @@
 //! | `prefix`, `port` | the rules that match an address or a port |
 //! | `copy_on_write` | collections whose copies share unchanged parts |
 //! | `conditional` | the rules that depend on conditions |
+//! | `possible_address` | the rules that match a pod without a known address |
 //! | `search` | the first matching rule |
 //! | `snapshot` | the verdict on a packet, by its addresses |
 //! | `endpoint`, `pair` | the verdict on a connection between described endpoints |
@@ -69,6 +70,7 @@ mod name_class;
 mod pair;
 mod pod_selector;
 mod port;
+mod possible_address;
 mod prefix;
 mod rule_set;
 mod rule_table;
@@ -100,6 +102,8 @@ pub struct Engine {
     stale: Vec<Direction>,
     address_claims: address_owner::AddressClaims,
     scratch: RuleSetUnion,
+    /// Whether the unknown address of a pod counts in favour of a connection.
+    is_permissive: bool,
 }
 
 impl Engine {

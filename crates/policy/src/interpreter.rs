@@ -119,6 +119,11 @@ impl<'a> Policies<'a> {
 
     /// The policies of a layer that apply to the subject in the direction of the query.
     fn applying(&self, layer: Layer, query: &Query<'_>) -> Vec<&'a Policy> {
+        if (layer, query.direction) == (Layer::Mesh, Direction::Ingress)
+            && query.subject.skips_proxy(Direction::Ingress, query.transport)
+        {
+            return Vec::new();
+        }
         let applies = |policy: &&Policy| {
             policy.tier.layer == layer
                 && policy.rules(query.direction).is_some()

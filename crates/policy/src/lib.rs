@@ -64,6 +64,7 @@ pub mod rule;
 pub mod selector;
 pub mod tier;
 pub mod transport_set;
+mod unproxied;
 mod written_as;
 
 pub use address_range::AddressRange;
@@ -94,4 +95,5 @@ pub use rule::{Action, Rule, RuleDetails, RuleEffect};
 pub use selector::{Operator, Requirement, Selector};
 pub use tier::{DefaultAction, Layer, Tier};
 pub use transport_set::TransportSet;
+pub use unproxied::{SIDECAR_PORTS, UnproxiedPorts};
 pub use written_as::WrittenAs;

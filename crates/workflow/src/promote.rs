@@ -258,7 +258,6 @@ impl PromoteRequest {
         pairs: &[(&Resource, &Resource)],
     ) -> (Vec<Vec<Check>>, Vec<UserMessage>) {
         let RecordedTraffic { edges, index, .. } = traffic;
-        let (workloads, cluster) = (RecordedWorkloads::new(edges), ClusterChecks::new(index));
         let policies: Vec<&Resource> = pairs.iter().map(|(_, policy)| *policy).collect();
         let (denied, conflicts) = find_denied(stored, &policies, traffic);
         let mut denied_by: BTreeMap<(String, String), Vec<DeniedTraffic>> = BTreeMap::new();
@@ -269,6 +268,8 @@ impl PromoteRequest {
         let object_flags = self.object_flags.iter().map(|word| format!(" {}", shell_word(word)));
         let other_flags: String = object_flags.chain([store.flags()]).collect();
         let outlook = Outlook::new(stored, &policies, index, (edges, &traffic.declared));
+        let (workloads, cluster) =
+            (RecordedWorkloads::new(edges), ClusterChecks::new(index, &outlook));
         let mut checks = Vec::new();
         for &(object, policy) in pairs {
             let key = policy.key();

@@ -90,7 +90,8 @@ fn modules_are_named_after_what_they_contain() {
 /// Commands choose calls and show outcomes. What the engine is asked is decided in one place.
 #[test]
 fn only_the_evaluator_asks_the_engine() {
-    const QUESTIONS: [&str; 6] = [
+    const QUESTIONS: [&str; 7] = [
+        "Engine::permissive(",
         ".between(direction",
         " Policies::new(",
         "(Policies::new(",

@@ -67,7 +67,9 @@ pub(super) fn run(
         return Ok(Exit::Failed);
     }
     if needs_objects {
-        report("error: some verdicts are unknown; add the missing objects with --cluster-state");
+        report(
+            "error: some verdicts are unknown; see the warnings, or add the missing objects with --cluster-state",
+        );
         return Ok(Exit::Failed);
     }
     let differs = !audit.blocked.is_empty()

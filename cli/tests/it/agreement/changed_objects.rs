@@ -2,6 +2,7 @@
 
 use rstest::rstest;
 
+use super::Case;
 use super::networks::case;
 
 const SERVICE: &str = "kind: Service, metadata: {name: api,";
@@ -19,6 +20,7 @@ const CLIENT: &str = "kind: StatefulSet, metadata: {name: web,";
 #[case::without_its_address("8080", &[SERVICE], ["clusterIP: 10.96.0.20,", ""], ["works", "works"])]
 #[case::a_mistyped_selector("8080", &[SERVICE], ["app: api", "app: apo"], ["unknown", "unknown"])]
 #[case::a_lost_port("8080", &[SERVICE], ["port: 80,", "port: 81,"], ["unknown", "unknown"])]
+#[case::a_missing_port_in_an_address("8080", &[CLIENT], ["cluster.local", "cluster.local:81"], ["unknown", "unknown"])]
 #[case::another_label("8080", &[CLIENT], ["app: web", "app: front"], ["fails", "unknown"])]
 #[case::one_more_label("8080", &[CLIENT], ["{labels: {", "{labels: {version: v2, "], ["works", "works"])]
 #[case::the_network_of_the_host("8080", &[CLIENT], ["serviceAccountName: web", "hostNetwork: true, dnsPolicy: ClusterFirstWithHostNet"], ["fails", "unknown"])]
@@ -78,4 +80,57 @@ fn a_service_that_has_no_endpoints_already_is_no_effect_of_the_draft() {
         .run("check --from shop/sts/web --to shop/svc/api:80 --cluster-state objects.yaml");
     assert!(check.to_string().contains("no endpoint"), "{check}");
     assert_eq!(case.draft(""), "works");
+}
+
+/// The line of an object, as a document.
+fn object(case: &Case, start: &str) -> String {
+    let objects = case.environment.read("objects.yaml");
+    objects.lines().find(|line| line.contains(start)).unwrap()[2..].to_owned()
+}
+
+#[rstest]
+#[case::unchanged("app: api", "works")]
+#[case::mistyped("app: apo", "unknown")]
+fn a_headless_service_must_keep_its_pods(#[case] selector: &str, #[case] right: &str) {
+    let case = case("control-allowed", |objects| objects.replace("10.96.0.20", "None"), "");
+    case.environment.write("policy.yaml", object(&case, SERVICE).replace("app: api", selector));
+    assert_eq!(case.draft("--fail-on breaks"), right);
+}
+
+#[rstest]
+#[case::unchanged("app: web", "allow")]
+#[case::relabeled("app: front", "deny")]
+#[case::another_key("role: web", "deny")]
+fn a_template_starts_a_pod_beside_the_running_ones(
+    #[case] label: &str,
+    #[case] verdict: &str,
+    #[values(false, true)] is_known_by_pods: bool,
+) {
+    let rule = "{from: [{podSelector: {matchLabels: {app: web}}}]}";
+    let case = case("control-allowed", |objects| objects, rule);
+    let client = object(&case, CLIENT);
+    if is_known_by_pods {
+        case.replace("objects.yaml", &format!("- {client}\n"), "");
+    }
+    case.environment.write("web.yaml", client.replace("app: web", label));
+    let output =
+        case.json("check --from shop/sts/web --to shop/svc/api:80 -f policy.yaml -f web.yaml");
+    assert_eq!(output["verdict"], verdict);
+}
+
+#[test]
+#[ignore = "needs kubectl; `make test-all` runs it"]
+fn a_kustomization_starts_new_pods_too() {
+    let case = case(
+        "control-allowed",
+        |objects| objects,
+        "{from: [{podSelector: {matchLabels: {app: web}}}]}",
+    );
+    case.environment.write("app/web.yaml", object(&case, CLIENT).replace("app: web", "app: front"));
+    case.environment.write("app/kustomization.yaml", "resources: [web.yaml]");
+    let words = "check --from shop/sts/web --to shop/svc/api:80 --cluster-state objects.yaml -f policy.yaml -k app";
+    let mut command = case.environment.command(&words.split(' ').collect::<Vec<_>>());
+    command.env("PATH", netenf_testkit::binary::peer_program("kubectl").with_file_name(""));
+    let run = case.environment.run_command(&mut command, b"");
+    assert!(run.code == 1 && run.stdout.contains("web-new-statefulset"), "{run}");
 }

@@ -17,7 +17,7 @@ pub(super) fn case(name: &str, edit: impl Fn(String) -> String, ingress: &str) -
 }
 
 #[track_caller]
-fn assert_all(case: &Case, right: &str) {
+pub(super) fn assert_all(case: &Case, right: &str) {
     let answers = case.answers();
     assert!(answers.iter().all(|(_, answer)| *answer == right), "{answers:?}");
 }
@@ -232,7 +232,10 @@ pub(super) fn on_cilium(tag: &str, setting: &str) -> Case {
 
 #[rstest]
 #[case::the_network_of_pods("calico-node", "10.244.0.0/16", "unknown")]
-#[case::everything("calico-node", "0.0.0.0/0", "unknown")]
+#[case::everything("calico-node", "0.0.0.0/0", "works")]
+#[case::all_but_another_network("calico-node", "0.0.0.0/0, except: [192.0.2.0/24]", "works")]
+#[case::all_but_some_pods("calico-node", "0.0.0.0/0, except: [10.244.3.0/24]", "unknown")]
+#[case::another_family("calico-node", "'::/0'", "fails")]
 #[case::excepted_at_both_ends(
     "calico-node",
     "10.244.0.0/16, except: [10.244.0.0/32, 10.244.255.0/24]",
@@ -301,4 +304,58 @@ fn the_annotation_of_a_template_can_refuse_the_sidecar(#[case] inject: &str, #[c
     );
     case.replace("objects.yaml", "{metadata: {labels: {app: web", &annotated);
     assert_all(&case, right);
+}
+
+#[rstest]
+#[case("0.0.0.0/0", "fails")]
+#[case("10.0.0.0/8", "unknown")]
+#[case("10.244.2.0/24", "unknown")]
+#[case("192.168.0.0/16", "works")]
+#[case("::/0", "works")]
+fn a_denied_network_may_contain_a_pod_without_an_address(#[case] block: &str, #[case] right: &str) {
+    let edit = |objects: String| {
+        objects.split_inclusive('\n').filter(|line| !line.contains("name: api-0")).collect()
+    };
+    let case = case("control-allowed", edit, "");
+    let policy = json!({
+        "apiVersion": "policy.networking.k8s.io/v1alpha2", "kind": "ClusterNetworkPolicy", "metadata": {"name": "guard"},
+        "spec": {"tier": "Admin", "priority": 1, "subject": {"namespaces": {}}, "egress": [
+            {"action": "Accept", "to": [{"networks": ["10.244.2.53/32"]}]},
+            {"action": "Deny", "to": [{"networks": [block]}]},
+        ]},
+    });
+    case.environment.write("policy.yaml", policy.to_string());
+    assert_all(&case, right);
+    if right == "fails" {
+        case.replace("policy.yaml", "Accept", "Pass");
+        case.replace("policy.yaml", "10.244.2.53/32", "10.0.0.0/8");
+        assert_all(&case, "unknown");
+    }
+}
+
+#[rstest]
+#[case("ambient-app-port", "ambient", [80, 8080, 15008])]
+#[case("linkerd-opaque-port", "linkerd", [5432, 5432, 4143])]
+fn another_policy_may_open_the_tunnel(
+    #[case] name: &str,
+    #[case] check: &str,
+    #[case] ports: [u16; 3],
+    #[values("web", "db")] client: &str,
+) {
+    let [called, port, tunnel] = ports;
+    let rule = |app, port| json!({"from": [{"podSelector": {"matchLabels": {"app": app}}}], "ports": [{"port": port}]});
+    let mut case = case(name, |objects| objects, &rule("web", port).to_string());
+    case.fields = json!({"to": format!("shop/svc/api:{called}"), "port": port});
+    let other = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "mesh", "namespace": "shop"},
+        "spec": {"podSelector": {}, "ingress": [rule(client, tunnel)]},
+    });
+    case.add_object(&other.to_string());
+    case.add_monitored_policy();
+    let output = case.json("promote api -n shop --protect --dry-run --dir monitored");
+    let fails = super::items(&output["items"][0]["preflight"]).any(|found| found["item"] == check);
+    assert_eq!(
+        (case.check(), fails),
+        if client == "web" { ("works", false) } else { ("fails", true) }
+    );
 }

@@ -95,20 +95,12 @@ pub fn verdict(
     clients: &[Endpoint],
     names: &[String],
 ) -> Verdict {
-    let (dns, mut verdict) = (Dns::new(index, reach, index.dns()), Verdict::Allowed);
-    for pod in clients.iter().filter(|client| client.as_pod().is_some()) {
-        match dns.evaluate(&reach.prepare(pod.clone())) {
-            DnsVerdict::Denied(..) => return Verdict::Denied,
-            DnsVerdict::Unknown(_) => verdict = Verdict::Unknown,
-            DnsVerdict::Allowed => {}
-        }
-    }
-    // A shorter name may be that of a Service.
-    let full_names = names.iter().filter(|name| name.split('.').count() > 2);
-    let lookups = full_names.flat_map(|name| clients.iter().map(move |pod| (pod, name)));
-    let refusals =
-        lookups.filter_map(|(pod, name)| Some(refusal_by_proxy(index, reach, pod, name)?.0));
-    refusals.min_by_key(|refusal| *refusal != Verdict::Denied).unwrap_or(verdict)
+    // A shorter name may be that of a Service, so only the way to the DNS server counts for it.
+    let names = names.iter().map(|name| if name.split('.').count() > 2 { name } else { "" });
+    let verdicts = names.map(|name| evaluate(index, reach, clients, name).verdict);
+    let strictest =
+        verdicts.min_by_key(|verdict| (*verdict != Verdict::Denied, *verdict == Verdict::Allowed));
+    strictest.unwrap_or(Verdict::Allowed)
 }
 
 /// Says that Cilium's DNS proxy refuses `name`, if the pod has DNS rules and none matches it.

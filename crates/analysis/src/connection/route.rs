@@ -1,16 +1,17 @@
 //! Finds the hops of a call. It reads the cluster's objects, and no policy.
 
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::{Index, Plugin};
-use netenf_policy::{DEFAULT_TRUST_DOMAIN, Endpoint, PodEndpoint, Protocol, Waypoint};
+use netenf_policy::{DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Protocol, Transport, Waypoint};
 
 use super::node_firewall::NodeFirewalls;
 use super::unknown_address::Name;
 use super::{Call, Hop, Route, Via, is_api_server};
+use crate::hop::unproxied::{as_client, called_ports, has_outbound_ports, skips_any};
 use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy, with_family};
 use crate::reachability::waypoint::{at, behind, pods_of};
 
@@ -36,15 +37,22 @@ impl<'a> Route<'a> {
         let trust_domain = trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
         let router = Router { index, call, plugin, trust_domain };
         let mut route = Self { firewalls: NodeFirewalls::of(index, call), ..Self::default() };
-        let server_groups = by_proxy(call.servers);
-        for clients in &by_proxy(call.clients) {
+        let called = router.called_ports();
+        let skips_proxy =
+            call.clients.iter().any(|client| skips_any(client, Direction::Egress, &called));
+        let own_port = [Transport::Port(call.transport.0, call.transport.1)];
+        let server_groups = by_proxy(call.servers, Direction::Ingress, &own_port);
+        for clients in &by_proxy(call.clients, Direction::Egress, &called) {
             for servers in &server_groups {
                 let mut direct = router.direct(clients, servers);
+                if skips_proxy && clients.0 == Proxy::None && servers.0 != Proxy::None {
+                    direct.ports.detour.get_or_insert(Detour::Unproxied);
+                }
                 if let Some(waypoint) = router.waypoint(clients, servers) {
                     route.paths.push(router.through(&waypoint, direct, servers.0));
                     route.waypoint = Some(waypoint);
                 } else {
-                    let hairpin = router.hairpin(&direct);
+                    let hairpin = router.hairpin(&direct, clients.0);
                     let service = router.split_at_service(&mut direct, clients.0);
                     route.paths.push(service.into_iter().chain([direct]).chain(hairpin).collect());
                 }
@@ -55,6 +63,19 @@ impl<'a> Route<'a> {
 }
 
 impl<'a> Router<'a> {
+    /// The ports that the clients may have called; none if that does not matter.
+    fn called_ports(&self) -> Vec<Transport> {
+        let Call { clients, servers, transport, via } = self.call;
+        match via {
+            _ if !clients.iter().any(has_outbound_ports) => Vec::new(),
+            Via::Address => vec![Transport::Port(transport.0, transport.1)],
+            Via::Service { port, .. } => vec![Transport::Port(transport.0, *port)],
+            Via::Recording | Via::MeshRecording => {
+                called_ports(self.index, servers.first(), transport)
+            }
+        }
+    }
+
     fn direct(&self, (client, clients): &Group<'a>, (server, servers): &Group<'a>) -> Hop<'a> {
         let (protocol, port) = self.call.transport;
         let plain = Ports::from(self.call.transport);
@@ -129,17 +150,21 @@ impl<'a> Router<'a> {
 
     /// The hop of the clients that a Service may send to themselves. Without their names, they are
     /// peers like any other.
-    fn hairpin(&self, direct: &Hop<'_>) -> Option<Hop<'a>> {
+    fn hairpin(&self, direct: &Hop<'_>, client: Proxy) -> Option<Hop<'a>> {
         let Via::Service { .. } = self.call.via else { return None };
-        let key = |pod: &PodEndpoint| Some((pod.namespace.clone(), pod.name.clone()?));
-        let servers: BTreeSet<_> =
-            direct.servers.iter().filter_map(Endpoint::as_pod).filter_map(key).collect();
-        let clients = direct.clients.iter().filter_map(Endpoint::as_pod);
-        let pods = clients.filter(|pod| key(pod).is_some_and(|key| servers.contains(&key)));
-        let pods: Vec<_> = pods.map(|pod| unnamed(Endpoint::Pod(pod.clone()))).collect();
+        let key = |end: &Endpoint| {
+            end.as_pod().and_then(|pod| Some((pod.namespace.clone(), pod.name.clone()?)))
+        };
+        let servers: BTreeMap<_, _> =
+            direct.servers.iter().filter_map(|server| Some((key(server)?, server))).collect();
+        let pairs = direct.clients.iter().filter_map(|client| {
+            let server = *servers.get(&key(client)?)?;
+            Some((unnamed(client.clone()), unnamed(server.clone())))
+        });
+        let (clients, servers): (Vec<_>, Vec<_>) = pairs.unzip();
+        clients.first()?;
         // A proxy chooses the pod itself, so the connection does not leave the pod.
-        let is_proxied =
-            Proxy::of(pods.first()?) != Proxy::None && self.call.transport.0 == Protocol::Tcp;
+        let is_proxied = client != Proxy::None && self.call.transport.0 == Protocol::Tcp;
         let restricted = Ports { detour: Some(Detour::Hairpin), ..direct.ports };
         let mesh_only = restricted.on_network(None, Some(Detour::Hairpin));
         let (ports, alternative) = match self.plugin.restricts_hairpin {
@@ -147,7 +172,7 @@ impl<'a> Router<'a> {
             None if !is_proxied => (restricted, Some((mesh_only, HAIRPIN_DOUBT))),
             Some(_) | None => (mesh_only, None),
         };
-        Some(Hop { alternative, ..Hop::new(pods.clone(), pods, ports) })
+        Some(Hop { alternative, ..Hop::new(clients, servers, ports) })
     }
 
     fn waypoint(&self, (client, _): &Group<'_>, (_, servers): &Group<'_>) -> Option<Waypoint> {
@@ -214,15 +239,29 @@ fn unnamed(mut endpoint: Endpoint) -> Endpoint {
     endpoint
 }
 
-fn by_proxy(endpoints: &[Endpoint]) -> Vec<Group<'_>> {
-    let Some((first, others)) = endpoints.split_first() else { return Vec::new() };
-    let proxy = Proxy::of(first);
-    if others.iter().all(|endpoint| Proxy::of(endpoint) == proxy) {
+/// Groups clients by the proxy for the port that they call, or servers by that for their own.
+fn by_proxy<'a>(
+    endpoints: &'a [Endpoint],
+    direction: Direction,
+    ports: &[Transport],
+) -> Vec<Group<'a>> {
+    let proxy_of = |endpoint: &Endpoint| {
+        if skips_any(endpoint, direction, ports) { Proxy::None } else { Proxy::of(endpoint) }
+    };
+    let Some(proxy) = endpoints.first().map(proxy_of) else { return Vec::new() };
+    if endpoints
+        .iter()
+        .all(|endpoint| proxy_of(endpoint) == proxy && endpoint.unproxied().is_none())
+    {
         return vec![(proxy, endpoints.into())];
     }
     let mut groups: BTreeMap<Proxy, Vec<Endpoint>> = BTreeMap::new();
     for endpoint in endpoints {
-        groups.entry(Proxy::of(endpoint)).or_default().push(endpoint.clone());
+        let seen = match direction {
+            Direction::Egress => as_client(endpoint.clone(), skips_any(endpoint, direction, ports)),
+            Direction::Ingress => endpoint.clone(),
+        };
+        groups.entry(proxy_of(endpoint)).or_default().push(seen);
     }
     groups.into_iter().map(|(proxy, endpoints)| (proxy, endpoints.into())).collect()
 }

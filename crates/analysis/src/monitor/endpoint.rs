@@ -10,13 +10,15 @@ use netenf_objects::index::Index;
 use netenf_policy::address_range::private_blocks;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{
-    AddressRange, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode, PodEndpoint,
+    AddressRange, Direction, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode,
+    PodEndpoint,
 };
 use netenf_proposals::backend::extended;
 use netenf_proposals::render;
 
 use super::compiled::CompiledPolicies;
 use crate::hop::tunnelled_clients;
+use crate::hop::unproxied::{called_ports, skips_any};
 
 /// Resolves recorded endpoints by the cluster's objects.
 ///
@@ -54,6 +56,15 @@ impl<'a> EndpointResolver<'a> {
             Peer { kind: Some("External".into()), address: Some(service.ip()), ..Peer::default() };
         let destination = ObservedEndpoint { peer, labels: None }.into();
         Some(ObservedEdge { destination, port: service.port(), ..edge.clone() })
+    }
+
+    /// Whether each of `clients` makes the call of an edge without its proxy.
+    pub(super) fn skip_proxy(&self, clients: &[Endpoint], edge: &ObservedEdge) -> bool {
+        let running =
+            edge.destination.peer.workload().and_then(|server| self.index.endpoints_of(&server));
+        let servers = running.unwrap_or_else(|| self.resolve(&edge.destination).0);
+        let called = called_ports(self.index, servers.first(), (edge.protocol, edge.port));
+        clients.iter().all(|client| skips_any(client, Direction::Egress, &called))
     }
 
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.

@@ -4,12 +4,13 @@
 //! policy in monitor mode allows nothing yet, so each is evaluated as if it alone were protected
 //! next: together with those in force, and without the others in monitor mode.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use foldhash::HashMap;
 use netenf_api::Mode;
 use netenf_learn as learn;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
@@ -24,6 +25,7 @@ use netenf_proposals::render;
 
 use super::endpoint::EndpointResolver;
 use super::{DeniedTraffic, Monitor};
+use crate::hop::unproxied::{as_client, has_outbound_ports};
 
 mod reported;
 mod verdict;
@@ -53,6 +55,8 @@ struct Candidates {
     is_tunnelled: bool,
     /// Whether it is a pod whose address is not known, and that IP blocks may match.
     lacks_address: bool,
+    /// Set if all exclude outbound ports from their proxies: they, and their rules on those ports.
+    unproxied: Option<(Vec<Endpoint>, Rc<Self>)>,
 }
 
 /// An edge with its endpoints compiled.
@@ -62,6 +66,8 @@ struct CompiledEdge<'a> {
     destination: Rc<Candidates>,
     transport: Transport,
     named_ports: Vec<NamedPort>,
+    /// Whether the client makes the call without its proxy.
+    skips_proxy: bool,
 }
 
 /// The decision of one layer about one side of an edge.
@@ -76,7 +82,7 @@ impl<'a> TrafficEvaluator<'a> {
         Self {
             monitor,
             resolver: EndpointResolver::new(index, &monitor.compiled),
-            candidates: HashMap::new(),
+            candidates: HashMap::default(),
         }
     }
 
@@ -158,9 +164,13 @@ impl<'a> TrafficEvaluator<'a> {
         };
         let destination = self.candidates(&edge.destination);
         let port_names = if destination.are_pods { &edge.port_names[..] } else { &[] };
+        let source = self.candidates(&edge.source);
+        let unproxied =
+            source.unproxied.as_ref().filter(|(pods, _)| self.resolver.skip_proxy(pods, edge));
         CompiledEdge {
             monitor: self.monitor,
-            source: self.candidates(&edge.source),
+            skips_proxy: unproxied.is_some(),
+            source: Rc::clone(unproxied.map_or(&source, |(_, plain)| plain)),
             destination,
             transport: Transport::Port(edge.protocol, edge.port),
             named_ports: port_names.iter().map(named_port).collect(),
@@ -184,7 +194,19 @@ impl<'a> TrafficEvaluator<'a> {
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
         let is_tunnelled = identity.is_some() && endpoints[0].as_pod().is_some();
         let lacks_address = endpoints[0].lacks_address();
-        let endpoints = endpoints.iter().map(compile).collect();
+        let unproxied = endpoints.iter().all(has_outbound_ports).then(|| {
+            let plain = Candidates {
+                endpoints: endpoints.iter().map(|pod| compile(&pod.without_proxy())).collect(),
+                are_pods,
+                ipv4_count,
+                mesh_client: None,
+                is_tunnelled: false,
+                lacks_address,
+                unproxied: None,
+            };
+            (endpoints.clone(), Rc::new(plain))
+        });
+        let endpoints = endpoints.into_iter().map(|end| compile(&as_client(end, false))).collect();
         let candidates = Rc::new(Candidates {
             endpoints,
             are_pods,
@@ -192,6 +214,7 @@ impl<'a> TrafficEvaluator<'a> {
             mesh_client,
             is_tunnelled,
             lacks_address,
+            unproxied,
         });
         self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
         candidates

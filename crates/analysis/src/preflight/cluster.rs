@@ -1,6 +1,7 @@
 //! Warnings about what the network plugin, the mesh and other policies of the cluster do to a
 //! policy. Each is only listed if it applies.
 
+use std::cell::LazyCell;
 use std::net::IpAddr;
 
 use ipnet::IpNet;
@@ -16,19 +17,21 @@ use netenf_proposals::text::NextStep;
 
 use super::selectors::{missed_pods, target};
 use super::workload::{KnownWorkload, Workloads};
-use super::{Check, CheckName, CheckResult, network_policy};
-use crate::hop::Proxy;
+use super::{Check, CheckName, CheckResult, Outlook, network_policy};
+use crate::hop::unproxied::needs_no_tunnel;
 
 mod linkerd;
+mod open_port;
 mod waypoint;
 
 /// How many details of a warning are listed.
 pub(super) const MAX_DETAILS: usize = 10;
 
 /// Checks policies with the cluster's objects.
-#[derive(Debug)]
 pub struct ClusterChecks<'a> {
     index: &'a Index,
+    outlook: &'a Outlook<'a>,
+    peers: open_port::PeerCache,
     workloads: Workloads<'a>,
     /// The addresses that the network plugin does not match, sorted, with what has them.
     unmatched: Vec<(IpAddr, &'static str)>,
@@ -38,11 +41,17 @@ pub struct ClusterChecks<'a> {
 
 impl<'a> ClusterChecks<'a> {
     /// Prepares the objects.
-    pub fn new(index: &'a Index) -> Self {
-        Self { index, workloads: Workloads::new(index), unmatched: unmatched_addresses(index) }
+    pub fn new(index: &'a Index, outlook: &'a Outlook<'a>) -> Self {
+        Self {
+            index,
+            outlook,
+            peers: open_port::PeerCache::default(),
+            workloads: Workloads::new(index),
+            unmatched: unmatched_addresses(index),
+        }
     }
 
-    /// The warnings about `object`.
+    /// The warnings about `object`, which is among the promoted policies.
     pub fn run(&self, object: &Resource) -> Vec<Check> {
         let key = object.key();
         let policy = network_policy(object);
@@ -177,7 +186,7 @@ impl<'a> ClusterChecks<'a> {
         warning(CheckName::Clients, message, details.collect())
     }
 
-    /// Directions in which Istio tunnels connections to a port that the policy does not allow.
+    /// Directions in which Istio tunnels connections to a port that no policy allows.
     fn tunnel(&self, policy: &Policy) -> Option<Check> {
         let subjects = self.workloads.in_namespace(policy.object.key().0);
         let mut subjects = subjects.filter(|own| policy.subject.pods.matches(&own.labels));
@@ -210,36 +219,25 @@ impl<'a> ClusterChecks<'a> {
             let rules = || policy.rules(*side).into_iter().flatten();
             let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
             let tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
-            tunnelled.flat_map(|rule| &rule.peers).any(|peer| {
-                !tunnels.iter().any(|tunnel| has_every_peer(tunnel) || tunnel.peers.contains(peer))
-                    && !self.allows_pods_of(policy, (*side, peer), port)
+            let mut peers =
+                tunnelled.flat_map(|rule| rule.peers.iter().map(move |peer| (rule, peer)));
+            let own = LazyCell::new(|| self.prepare(*side, self.pods_of(&policy.subject)));
+            peers.any(|(rule, peer)| {
+                if tunnels
+                    .iter()
+                    .any(|tunnel| has_every_peer(tunnel) || tunnel.peers.contains(peer))
+                {
+                    return false;
+                }
+                let others = self.meshed_pods_of(*side, peer);
+                let ends = side.subject_and_peer(&own.endpoints[..], &others.endpoints).into();
+                !needs_no_tunnel(self.index, rule, ends)
+                    && !self.is_open(*side, &own, &others, port)
             })
         });
         let describe =
             |side| format!("{}: allow TCP {port} for the same peers", direction_name(side));
         missing.map(describe).collect()
-    }
-
-    /// Whether the peer has pods in a mesh, and the policy opens this TCP port to all of them at any address.
-    fn allows_pods_of(
-        &self,
-        policy: &Policy,
-        (direction, peer): (Direction, &Peer),
-        port: u16,
-    ) -> bool {
-        let Peer::Pods(set) = peer else { return false };
-        let pods = self
-            .workloads
-            .selected(set)
-            .filter_map(|known| self.index.endpoints_of(known.workload));
-        let mut pods = pods.flatten().filter(|pod| Proxy::of(pod) != Proxy::None).peekable();
-        pods.peek().is_some()
-            && pods.all(|mut endpoint| {
-                if let Endpoint::Pod(pod) = &mut endpoint {
-                    pod.addresses.clear();
-                }
-                policy.allows(direction, &endpoint, Transport::Port(Protocol::Tcp, port))
-            })
     }
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.

@@ -9,7 +9,7 @@ use netenf_proposals::render;
 use serde_json::{Value, json};
 
 use super::expected::{API_SERVER, ExpectedConnection, Party};
-use crate::hop::Ports;
+use crate::hop::{Detour, Ports};
 
 /// The field of the spec, and the rule for it; `None` if the peer is not known well enough.
 pub(super) fn write(
@@ -19,7 +19,7 @@ pub(super) fn write(
     ports: &Ports,
 ) -> Option<(&'static str, Value)> {
     if layer == Layer::Mesh {
-        return Some(("istio.rules", mesh_rule(connection)?));
+        return Some(("istio.rules", mesh_rule(connection, ports)?));
     }
     let ports = [json!({"port": ports.for_rule(direction)?, "protocol": ports.protocol.name()})];
     let (field, key, party) = match direction {
@@ -34,9 +34,14 @@ pub(super) fn write(
 }
 
 /// Only a rule without sources allows a client outside the mesh.
-fn mesh_rule(connection: &ExpectedConnection) -> Option<Value> {
+fn mesh_rule(connection: &ExpectedConnection, ports: &Ports) -> Option<Value> {
     let mut rule = json!({"to": [{"operation": {"ports": [connection.transport.1.to_string()]}}]});
-    let client = connection.client.endpoints.first()?.as_pod();
+    let client = connection
+        .client
+        .endpoints
+        .first()?
+        .as_pod()
+        .filter(|_| ports.detour != Some(Detour::Unproxied));
     if let Some(pod) = client.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside)) {
         rule["from"] = json!([{"source": {"principals": [pod.identity.as_deref()?]}}]);
     }

@@ -21,7 +21,7 @@ use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
 use crate::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::connection::{Call, Route};
-use crate::hop::Ports;
+use crate::hop::{Detour, Ports};
 use crate::monitor::DeniedTraffic;
 use crate::query::QueryContext;
 use crate::reachability::{Answer, Reachability};
@@ -35,6 +35,7 @@ pub struct Outlook<'a> {
     /// The policies that decide beside them.
     others: OtherPolicies<'a>,
     egress: Reachability,
+    ingress: Reachability,
     recorded: RecordedEnds<'a>,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
@@ -91,6 +92,7 @@ impl<'a> Outlook<'a> {
             promoted: BTreeMap::new(),
             others: OtherPolicies::new(index, others),
             egress: egress.reach.clone(),
+            ingress: ingress.reach.clone(),
             recorded: RecordedEnds::new(index, traffic.0),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
@@ -120,6 +122,11 @@ impl<'a> Outlook<'a> {
     /// The egress rules of all policies in force after the promotion.
     pub fn egress(&self) -> &Reachability {
         &self.egress
+    }
+
+    /// The same for either direction.
+    pub(super) fn rules(&self, direction: Direction) -> &Reachability {
+        direction.subject_and_peer(&self.egress, &self.ingress).0
     }
 
     /// The checks of one of the promoted policies. `denied` is the recorded traffic that it denies,
@@ -329,11 +336,9 @@ fn expected_connections(
 
 impl Finding {
     fn describe(&self, layer: Layer) -> String {
-        let detour = self
-            .ports
-            .detour
-            .as_ref()
-            .filter(|_| layer == Layer::Network || self.direction.is_none());
+        let detour = self.ports.detour.as_ref().filter(|detour| {
+            layer == Layer::Network || **detour == Detour::Unproxied || self.direction.is_none()
+        });
         let detour = detour.map(|detour| format!("; {detour}"));
         self.connection.describe() + &detour.unwrap_or_default()
     }

@@ -7,7 +7,7 @@ use netenf_policy::{
 };
 
 use super::Reachability;
-use super::equivalence::{EndpointPair, representative_pairs};
+use super::equivalence::{EndpointPair, EquivalenceClass, representative_pairs};
 use crate::hop::Ports;
 use crate::monitor::{EdgeVerdict, SideVerdict};
 
@@ -97,7 +97,16 @@ impl Reachability {
     /// grow with the rules that do not match.
     pub(crate) fn allows(&self, ends: [&[Endpoint]; 2], ports: &Ports) -> bool {
         let [sources, destinations] = ends.map(|endpoints| self.equivalence_classes(endpoints));
-        representative_pairs(&sources, &destinations).all(|pair| pair.allows(&self.engine, ports))
+        self.allows_classes([&sources, &destinations], ports)
+    }
+
+    /// The same for endpoints that are grouped already.
+    pub(crate) fn allows_classes(
+        &self,
+        [sources, destinations]: [&[EquivalenceClass]; 2],
+        ports: &Ports,
+    ) -> bool {
+        representative_pairs(sources, destinations).all(|pair| pair.allows(&self.engine, ports))
     }
 
     /// The strictest verdict of all pairs, including those of staged policies, without its doubt.

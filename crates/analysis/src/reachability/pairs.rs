@@ -99,8 +99,11 @@ impl<'e> Pairs<'e> {
             .iter()
             .zip(0..)
             .flat_map(|((_, classes), owner)| classes.iter().map(move |class| (owner, class)));
-        let (owners, classes): (Vec<usize>, Vec<&EquivalenceClass>) = owned.unzip();
-        let compiled: Vec<_> = classes.iter().map(|class| &class.compiled).collect();
+        let variants = owned.flat_map(|(owner, class)| {
+            let both = [&class.compiled].into_iter().chain(class.compiled.without_proxy());
+            both.map(move |compiled| (owner, class, compiled))
+        });
+        let (owners, classes, compiled): (Vec<usize>, Vec<_>, Vec<_>) = variants.collect();
         let [egress, ingress] = [Direction::Egress, Direction::Ingress]
             .map(|direction| self.reach.engine.likeness(direction, &compiled));
         let (mut sources, mut destinations) = (vec![Vec::new(); count], vec![Vec::new(); count]);
@@ -111,7 +114,8 @@ impl<'e> Pairs<'e> {
             .map(|number| self.ways.get(number).is_some_and(|ways| !ways.is_empty()))
             .collect();
         for (pod, (&owner, class)) in owners.iter().zip(classes).enumerate() {
-            let (endpoint, transport) = (&class.endpoints()[0], (class.proxy, class.is_ipv6()));
+            let endpoint = &class.endpoints()[0];
+            let transport = (class.proxy, class.is_ipv6(), endpoint.unproxied());
             sources[owner].push((egress.subjects[pod], ingress.peers[pod], transport));
             destinations[owner].push((
                 ingress.subjects[pod],
@@ -208,13 +212,18 @@ impl<'e> Pairs<'e> {
             Direction::Egress => &mut self.egress,
             Direction::Ingress => &mut self.ingress,
         };
-        if let Some(numbers) = decisions.get(&self.matching).and_then(|known| known.get(&key)) {
+        let is_regular = rules.unproxied().is_empty();
+        if is_regular
+            && let Some(numbers) = decisions.get(&self.matching).and_then(|known| known.get(&key))
+        {
             return *numbers;
         }
         let AllowedTransports { any_pair, every_pair } =
             tunnel::allowed(rules, &Layer::ALL, key.1, named_ports);
         let numbers = (self.transports.number(any_pair), self.transports.number(every_pair));
-        decisions.entry(self.matching.clone()).or_default().insert(key, numbers);
+        if is_regular {
+            decisions.entry(self.matching.clone()).or_default().insert(key, numbers);
+        }
         numbers
     }
 }

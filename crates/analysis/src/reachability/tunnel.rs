@@ -23,8 +23,11 @@ pub(super) fn allowed(
     } else {
         TransportSet::default()
     };
-    let carrying =
-        |carried: &TransportSet| direct.difference(carried).union(&inside.intersection(carried));
+    let unproxied = rules.unproxied();
+    let carrying = |ports: &TransportSet| {
+        let carried = ports.difference(&unproxied);
+        direct.difference(&carried).union(&inside.intersection(&carried))
+    };
     let mut all = TransportSet::default();
     all.insert(Protocol::Tcp, 0..=u16::MAX);
     let allowed = carrying(&all.difference(&tcp(tunnel.proxy_ports())));

@@ -1,11 +1,8 @@
 //! Lists the connections whose verdict depends on something that is not known.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use netenf_learn::Workload;
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, Engine, Peer};
+use netenf_policy::{Endpoint, Engine, Peer, Truth};
 
 use super::change::changes_in_groups;
 use super::group::group_outside;
@@ -19,17 +16,15 @@ impl Reachability {
         workloads: &[(Workload, Vec<Endpoint>)],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<GroupLink> {
-        let addressed = self.at_possible_addresses(workloads);
-        if !self.has_conditions && self.node_policies.is_empty() && addressed.is_none() {
+        if !self.has_conditions
+            && self.node_policies.is_empty()
+            && !self.depends_on_addresses(workloads)
+        {
             return Vec::new();
         }
         let snapshots = [
             ReachabilitySnapshot { reach: self, index, workloads },
-            ReachabilitySnapshot {
-                reach: &self.permissive(),
-                index,
-                workloads: addressed.as_deref().unwrap_or(workloads),
-            },
+            ReachabilitySnapshot { reach: &self.permissive(), index, workloads },
         ];
         let (outside, inside) = changes_in_groups(snapshots, wanted, |certain, possible| {
             !undecided(certain, possible).is_empty()
@@ -49,43 +44,27 @@ impl Reachability {
         links
     }
 
-    /// The workloads, with an address in each block that may contain the pods without one. `None` if
-    /// there is no such block.
-    fn at_possible_addresses(
-        &self,
-        workloads: &[(Workload, Vec<Endpoint>)],
-    ) -> Option<Vec<(Workload, Vec<Endpoint>)>> {
+    /// Whether a block may or may not contain the pods without a known address.
+    fn depends_on_addresses(&self, workloads: &[(Workload, Vec<Endpoint>)]) -> bool {
         // All such pods may be in the same networks.
-        let example =
-            workloads.iter().flat_map(|(_, pods)| pods).find(|pod| pod.lacks_address())?;
-        let peers = self.engine.cluster().policies.values().flat_map(|policy| policy.all_peers());
-        let addresses = peers.filter_map(|peer| {
-            let Peer::Networks { blocks, except } = peer else { return None };
-            example.possible_address_in(blocks, except)
-        });
-        let addresses: BTreeSet<_> = addresses.collect();
-        let mut workloads = addresses.first().map(|_| workloads.to_vec())?;
-        for endpoint in workloads.iter_mut().flat_map(|(_, pods)| pods) {
-            if let Endpoint::Pod(pod) = endpoint
-                && pod.traits.possible_networks.take().is_some()
-            {
-                pod.addresses.extend(&addresses);
-            }
-        }
-        Some(workloads)
+        let example = workloads.iter().flat_map(|(_, pods)| pods).find(|pod| pod.lacks_address());
+        let mut peers =
+            self.engine.cluster().policies.values().flat_map(|policy| policy.all_peers());
+        example.is_some_and(|pod| {
+            peers.any(|peer| {
+                let Peer::Networks { blocks, except } = peer else { return false };
+                matches!(pod.may_be_in(blocks, except), Truth::Maybe(_))
+            })
+        })
     }
 
     fn permissive(&self) -> Self {
-        let policies =
-            self.engine.cluster().policies.values().map(|policy| Arc::new(policy.permissive()));
+        let engine = Engine::permissive(self.engine.cluster().policies.values());
         let of_nodes = self
             .node_policies
             .iter()
             .map(|(nodes, policy)| (nodes.clone(), policy.permissive().into()));
-        Self {
-            is_permissive: true,
-            ..Self::of_parts(Engine::of_policies(policies).into(), of_nodes.collect())
-        }
+        Self { is_permissive: true, ..Self::of_parts(engine.into(), of_nodes.collect()) }
     }
 }
 

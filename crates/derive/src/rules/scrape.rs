@@ -17,6 +17,11 @@ use crate::port::Port;
 use crate::service::{PortChoice, Service};
 use crate::workload::{Origin, Workload};
 
+const SCRAPE: &str = "prometheus.io/scrape";
+
+/// The port that Istio puts into `prometheus.io/port` when it injects a sidecar.
+const MERGED_METRICS: u16 = 15020;
+
 const MONITORING: EdgeEnd = EdgeEnd::Symbol(Symbol::Monitoring);
 
 /// A kind of object that says what is scraped.
@@ -97,6 +102,21 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         let evidence = || {
             Evidence::new(Rule::Scrape, workload.document, workload.path("metadata.annotations"))
         };
+        let is_merged = to_text(&annotations[SCRAPE]).as_deref() == Some("true")
+            && to_text(&annotations["prometheus.istio.io/merge-metrics"]).as_deref()
+                != Some("false")
+            && super::sidecar::has_istio_sidecar(compiler, workload);
+        if is_merged {
+            let target = EdgeEnd::Workload(workload.id.clone());
+            compiler.add(
+                &MONITORING,
+                &target,
+                Some(Port::tcp(MERGED_METRICS)),
+                &evidence().matching(SCRAPE),
+            );
+        }
+        // The configuration of the mesh may turn merging off.
+        let evidence = || if is_merged { evidence().into_hint() } else { evidence() };
         add_annotated(
             compiler,
             annotations,
@@ -270,7 +290,6 @@ fn add_annotated(
     ports: impl Iterator<Item = Port>,
     evidence: impl Fn() -> Evidence,
 ) {
-    const SCRAPE: &str = "prometheus.io/scrape";
     if to_text(&annotations[SCRAPE]).as_deref() != Some("true") {
         return;
     }

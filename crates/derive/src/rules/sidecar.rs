@@ -21,9 +21,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     let (inventory, source) = (compiler.inventory, EdgeEnd::Workload(workload.id.clone()));
     let namespace = &inventory.namespaces[&workload.id.namespace];
     let annotations = workload.template().labels("metadata.annotations");
-    if gets_istio_sidecar(&workload.labels, namespace, || {
-        annotations.value(ISTIO_INJECT) == Some("false")
-    }) {
+    if has_istio_sidecar(compiler, workload) {
         let evidence = Evidence::new(Rule::Sidecar, workload.document, workload.path("metadata"))
             .matching("istio");
         let known =
@@ -46,4 +44,12 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     };
     let message = format!("{tunnel}, which gets no rule; declare it in an intent");
     compiler.report(FindingKind::Unsupported, source, message);
+}
+
+pub(super) fn has_istio_sidecar(compiler: &Compiler<'_, '_>, workload: &Workload<'_>) -> bool {
+    gets_istio_sidecar(
+        &workload.labels,
+        &compiler.inventory.namespaces[&workload.id.namespace],
+        || workload.template().labels("metadata.annotations").value(ISTIO_INJECT) == Some("false"),
+    )
 }

@@ -5,7 +5,7 @@
 //! policies deny them once the pod runs on another node. So only connections to the ports of probes
 //! are skipped, if the pod's containers are known.
 
-use netenf_policy::Protocol;
+use netenf_policy::{Protocol, SIDECAR_PORTS};
 
 use super::Learner;
 use super::endpoint::ResolvedEndpoints;
@@ -16,9 +16,6 @@ use crate::identity::Identity;
 use crate::observation::{Entities, FlowEndpoint, Observation, Provider, Transport};
 use crate::resolve::is_ambient_probe;
 use crate::totals::ObservationTotals;
-
-/// The ports for a sidecar's own health and metrics, which Istio does not capture.
-const SIDECAR_PORTS: [u16; 3] = [15020, 15021, 15090];
 
 fn bypasses_sidecar(observation: &Observation) -> bool {
     observation.provider != Provider::Ztunnel

@@ -72,6 +72,11 @@ impl Index {
             Object::Node(node) => self.apply_node(node),
             Object::Namespace(namespace) => {
                 let name: Arc<str> = namespace.metadata.name.as_deref().unwrap_or_default().into();
+                if super::ProxyAnnotations::of(&namespace.metadata).wants_linkerd() == Some(true) {
+                    self.linkerd_namespaces.insert(Arc::clone(&name));
+                } else {
+                    self.linkerd_namespaces.remove(&name);
+                }
                 self.namespaces.insert(name, labels(namespace.metadata.labels.as_ref()));
             }
             Object::NetworkPolicy(policy) => self.apply_network_policy(policy),
@@ -163,6 +168,7 @@ impl Index {
             Kind::Node => self.remove_node(&key.1),
             Kind::Namespace => {
                 self.namespaces.remove(&key.1);
+                self.linkerd_namespaces.remove(&key.1);
             }
             Kind::NetworkPolicy => self.remove_network_policy(key),
             Kind::PolicyDocument(kind) => self.remove_policy(kind.object(&key.0, &key.1)),

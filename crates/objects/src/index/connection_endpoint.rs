@@ -85,18 +85,25 @@ impl Index {
                     .chain(entry.labels.iter())
                     .collect()
             };
-            let labels = match &*workload.kind {
+            let mut labels = match &*workload.kind {
                 "Job" => of_job(&workload.name),
                 // The name of each run ends with its time.
                 "CronJob" => of_job(&format!("{}-0", workload.name)),
                 _ => entry.labels.clone(),
             };
+            if let Some(label) = self.linkerd_label(&workload.namespace, entry) {
+                labels = [label].into_iter().chain(labels.iter()).collect();
+            }
             let pod = PodEndpoint {
                 labels,
                 ports: named(&entry.ports),
                 ..self.pod_in(&workload.namespace)
             };
-            return vec![self.at_unknown_address(self.with_traits(pod, entry.account.clone()))];
+            return vec![self.at_unknown_address(self.with_traits_of(
+                pod,
+                entry.account.clone(),
+                Some(entry),
+            ))];
         }
         let nodes: Vec<Endpoint> =
             self.nodes.keys().filter_map(|name| self.endpoint_of_node(name)).collect();

@@ -138,7 +138,7 @@ impl Pod {
             owner: owner(key, &pod.metadata),
             host_network: spec.host_network == Some(true),
             has_own_resolver: has_own_resolver(&spec),
-            refuses_sidecar: super::pod_traits::refuses_sidecar(&pod.metadata),
+            proxy: super::ProxyAnnotations::of(&pod.metadata),
             node: spec.node_name.as_deref().map(Arc::from),
             ports: ports(&spec),
             probe_ports: ProbePorts::of(&spec),

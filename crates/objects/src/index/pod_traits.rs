@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use netenf_learn::mesh::{ISTIO_INJECT, gets_istio_sidecar};
+use netenf_learn::Workload;
+use netenf_learn::mesh::{LINKERD_LABEL, gets_istio_sidecar, linkerd_namespace};
 use netenf_policy::{
     Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Protocol, TransportSet, Truth,
-    Waypoint,
+    UnproxiedPorts, Waypoint,
 };
 
-use super::{Index, Service, ServiceResolution, Target};
+use super::{Index, ProxyAnnotations, Service, ServiceResolution, Target, WorkloadEntry};
 
 const USE_WAYPOINT: &str = "istio.io/use-waypoint";
 
@@ -18,14 +19,26 @@ impl Index {
     /// The pod with its [`PodTraits`], if any policy can depend on them. Its `account` is looked up
     /// unless it is given.
     #[must_use]
-    pub fn with_traits(&self, mut pod: PodEndpoint, account: Option<Arc<str>>) -> PodEndpoint {
+    pub fn with_traits(&self, pod: PodEndpoint, account: Option<Arc<str>>) -> PodEndpoint {
+        self.with_traits_of(pod, account, None)
+    }
+
+    /// The same for a pod whose `template` may be known.
+    pub(super) fn with_traits_of(
+        &self,
+        mut pod: PodEndpoint,
+        account: Option<Arc<str>>,
+        template: Option<&WorkloadEntry>,
+    ) -> PodEndpoint {
         let translation = self.translation();
         pod.traits.lacks_enforcer =
             pod.node.as_ref().is_some_and(|node| self.unenforced_nodes().contains(node));
         if translation.output.policies.is_empty() && !translation.is_for_cilium() {
             // Network policies see the tunnels of a mesh.
-            pod.traits.mesh =
-                self.mesh_mode(&pod).filter(|mode| *mode != MeshMode::Outside || self.has_mesh());
+            pod.traits.mesh = self
+                .mesh_mode_of(&pod, template)
+                .filter(|mode| *mode != MeshMode::Outside || self.has_mesh());
+            pod.traits.unproxied = self.unproxied_ports(&pod, template);
             return pod;
         }
         let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());
@@ -35,10 +48,11 @@ impl Index {
         pod.traits = PodTraits {
             account,
             account_labels,
-            mesh: self.mesh_mode(&pod),
+            mesh: self.mesh_mode_of(&pod, template),
             lacks_enforcer: pod.traits.lacks_enforcer,
             ..PodTraits::default()
         };
+        pod.traits.unproxied = self.unproxied_ports(&pod, template);
         if !translation.output.restricting_own_node.is_empty() {
             let endpoint = Endpoint::Pod(pod.clone());
             let selects = |pods: &Condition| pods.evaluate(&endpoint) != Truth::No;
@@ -127,6 +141,14 @@ impl Index {
     /// Whether and how a pod is in the mesh: by what Istio added to it, or else by the labels that
     /// ask Istio to. `None` if that depends on its namespace, whose object is missing.
     pub fn mesh_mode(&self, pod: &PodEndpoint) -> Option<MeshMode> {
+        self.mesh_mode_of(pod, None)
+    }
+
+    fn mesh_mode_of(
+        &self,
+        pod: &PodEndpoint,
+        template: Option<&WorkloadEntry>,
+    ) -> Option<MeshMode> {
         if pod.labels.value("gateway.istio.io/managed") == Some("istio.io-mesh-controller") {
             return Some(MeshMode::Waypoint);
         }
@@ -138,10 +160,11 @@ impl Index {
             return Some(mode);
         }
         let own = &pod.labels;
-        let annotation_refuses = || match known {
-            Some(known) => known.refuses_sidecar,
-            None => self.template_refuses_sidecar(pod),
-        };
+        let annotation_refuses =
+            || match known.map(|known| &known.proxy).or(template.map(|entry| &entry.proxy)) {
+                Some(proxy) => proxy.refuses_sidecar(),
+                None => self.template_refuses_sidecar(pod),
+            };
         // Gateways are proxies themselves.
         let is_gateway = own
             .value("gateway.istio.io/managed")
@@ -157,14 +180,80 @@ impl Index {
         Some(if is_ambient { MeshMode::Ambient } else { MeshMode::Outside })
     }
 
+    /// The ports that a pod with a proxy excludes from it. Without a name, it is one of the template that
+    /// fits its labels best.
+    fn unproxied_ports(
+        &self,
+        pod: &PodEndpoint,
+        template: Option<&WorkloadEntry>,
+    ) -> Option<Arc<UnproxiedPorts>> {
+        let has_sidecar = pod.traits.mesh == Some(MeshMode::Sidecar);
+        if !has_sidecar {
+            linkerd_namespace(&pod.labels)?;
+        }
+        let ports = |proxy: &ProxyAnnotations| {
+            if has_sidecar { proxy.skipping_istio() } else { proxy.skipping_linkerd() }
+        };
+        if let Some(template) = template {
+            return ports(&template.proxy);
+        }
+        if let Some(name) = &pod.name {
+            return ports(&self.pods.get(&(pod.namespace.clone(), name.clone()))?.proxy);
+        }
+        let selects = |entry: &WorkloadEntry| {
+            !entry.selector.is_empty() && entry.selector.matches(&pod.labels)
+        };
+        self.annotated_in(&pod.namespace)
+            .find(|(_, entry)| ports(&entry.proxy).is_some() && selects(entry))?;
+        let selecting = self
+            .workloads_in(&pod.namespace)
+            .filter(|(workload, entry)| selects(entry) && self.is_top(workload));
+        let fitting = selecting.map(|(_, entry)| entry);
+        let fit = |entry: &&WorkloadEntry| {
+            (entry.labels == pod.labels, entry.labels.intersection(&pod.labels).iter().count())
+        };
+        ports(&fitting.max_by_key(fit)?.proxy)
+    }
+
+    /// The label that Linkerd adds to the pods of a template, if they get its proxy.
+    pub(super) fn linkerd_label(
+        &self,
+        namespace: &str,
+        template: &WorkloadEntry,
+    ) -> Option<(&'static str, &'static str)> {
+        let is_wanted = template
+            .proxy
+            .wants_linkerd()
+            .unwrap_or_else(|| self.linkerd_namespaces.contains(namespace));
+        is_wanted.then_some((LINKERD_LABEL, "linkerd"))
+    }
+
+    pub(super) fn update_annotated(&mut self, workload: &Workload) {
+        if self.workloads.get(workload).is_some_and(|entry| !entry.proxy.is_empty()) {
+            self.annotated_workloads.insert(workload.clone());
+        } else {
+            self.annotated_workloads.remove(workload);
+        }
+    }
+
+    fn annotated_in(
+        &self,
+        namespace: &Arc<str>,
+    ) -> impl Iterator<Item = (&Workload, &WorkloadEntry)> {
+        let near = self.annotated_workloads.range(Workload::new(namespace.clone(), "", "")..);
+        let own = near.take_while(move |workload| workload.namespace == *namespace);
+        own.filter_map(|workload| self.workloads.get_key_value(workload))
+    }
+
     /// Whether a template that fits the pod refuses Istio's sidecar, and none with its very labels takes one.
     fn template_refuses_sidecar(&self, pod: &PodEndpoint) -> bool {
         let templates = || self.top_workloads_in(&pod.namespace).map(|(_, entry)| entry);
-        templates().any(|entry| {
-            entry.refuses_sidecar
+        self.annotated_in(&pod.namespace).any(|(workload, entry)| {
+            entry.proxy.refuses_sidecar()
                 && !entry.labels.is_empty()
                 && pod.labels.contains_all(&entry.labels)
-        }) && !templates().any(|entry| !entry.refuses_sidecar && entry.labels == pod.labels)
+                && self.is_top(workload)
+        }) && !templates().any(|entry| !entry.proxy.refuses_sidecar() && entry.labels == pod.labels)
     }
 }
 
@@ -173,15 +262,6 @@ fn target_port(target: &Target, pod: &PodEndpoint) -> Option<u16> {
         Target::Number(number) => Some(*number),
         Target::Name(name) => Some(pod.ports.iter().find(|port| port.name == *name)?.number),
     }
-}
-
-/// Whether the annotation of a pod or template refuses Istio's sidecar.
-pub(super) fn refuses_sidecar(metadata: &ObjectMeta) -> bool {
-    metadata
-        .annotations
-        .as_ref()
-        .and_then(|all| all.get(ISTIO_INJECT))
-        .is_some_and(|value| value == "false")
 }
 
 /// The mode that a pod shows because Istio has added it to the mesh.

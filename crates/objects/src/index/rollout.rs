@@ -4,10 +4,13 @@
 use std::collections::BTreeSet;
 
 use netenf_learn::Workload;
+use netenf_learn::label::is_volatile;
 use netenf_learn::mesh::ISTIO_INJECT;
 use netenf_policy::Labels;
 
-use super::{Index, ObjectKey, Pod, Service, ServiceResolution, WorkloadEntry};
+use super::{
+    Index, ObjectKey, Origin, Pod, ProxyAnnotations, Service, ServiceResolution, WorkloadEntry,
+};
 use crate::object::Kind;
 
 /// The labels by which a template joins Istio's mesh, or leaves it.
@@ -36,8 +39,11 @@ impl Index {
     /// pods stay beside a new one, since calls must also work during a rollout.
     pub fn roll_out(&mut self, before: Deployed) -> BTreeSet<Workload> {
         let mut changed = BTreeSet::new();
-        for (workload, old) in before.workloads {
+        for (workload, mut old) in before.workloads {
             let Some(new) = self.workloads.get(&workload) else { continue };
+            if old.origin < Origin::Object && new.origin == Origin::Object {
+                old = former_template(old, new);
+            }
             if old.origin == new.origin && (old.ports != new.ports || !has_same_identity(&old, new))
             {
                 self.start_pod(&workload, [&old, &new.clone()]);
@@ -67,6 +73,7 @@ impl Index {
     fn start_pod(&mut self, workload: &Workload, [old, new]: [&WorkloadEntry; 2]) {
         let mut keys = Vec::new();
         self.add_pods_of(workload, 0, &mut keys);
+        let linkerd = [old, new].map(|template| self.linkerd_label(&workload.namespace, template));
         let mut next = None;
         for key in keys {
             let Some(pod) = self.pods.get_mut(&key).filter(|pod| pod.end.is_none()) else {
@@ -75,7 +82,7 @@ impl Index {
             // No policy is at fault if a Service sends old pods a port on which they do not listen.
             pod.ports.retain(|port| !old.ports.contains(port) && !new.ports.contains(port));
             pod.ports.extend_from_slice(&new.ports);
-            next.get_or_insert_with(|| successor(pod, [old, new]));
+            next.get_or_insert_with(|| successor(pod, [old, new], linkerd));
         }
         if let Some(pod) = next.filter(|_| !has_same_identity(old, new)) {
             let key: ObjectKey = (
@@ -92,24 +99,55 @@ impl Index {
     }
 }
 
+/// The template of a workload that was known only by its pods, without what the cluster may have added.
+fn former_template(mut old: WorkloadEntry, new: &WorkloadEntry) -> WorkloadEntry {
+    let may_be_added = |key: &str| {
+        is_volatile(key, &old.labels)
+            || (key.contains('/') && !key.starts_with("app.kubernetes.io/"))
+    };
+    let own =
+        old.labels.iter().filter(|(key, _)| new.labels.value(key).is_some() || !may_be_added(key));
+    old.labels = own.collect();
+    if new.ports.iter().all(|port| old.ports.contains(port)) {
+        old.ports.clone_from(&new.ports);
+    }
+    if new.proxy.is_empty() && !old.proxy.refuses_sidecar() {
+        old.proxy = ProxyAnnotations::default();
+    }
+    WorkloadEntry { origin: new.origin, ..old }
+}
+
 /// Whether policies see the same pods, apart from their ports.
 fn has_same_identity(old: &WorkloadEntry, new: &WorkloadEntry) -> bool {
-    (&old.labels, &old.account, old.host_network, old.refuses_sidecar)
-        == (&new.labels, &new.account, new.host_network, new.refuses_sidecar)
+    (&old.labels, &old.account, old.host_network, &old.proxy)
+        == (&new.labels, &new.account, new.host_network, &new.proxy)
 }
 
 /// A pod of the new template. The address of the old pod stands for its own.
-fn successor(pod: &Pod, [old, new]: [&WorkloadEntry; 2]) -> Pod {
-    let keeps_mesh = old.refuses_sidecar == new.refuses_sidecar
+fn successor(
+    pod: &Pod,
+    [old, new]: [&WorkloadEntry; 2],
+    [had_linkerd, linkerd]: [Option<(&str, &str)>; 2],
+) -> Pod {
+    let loses_linkerd =
+        linkerd.is_none() && (had_linkerd.is_some() || new.proxy.wants_linkerd().is_some());
+    let gained = linkerd.filter(|_| had_linkerd.is_none());
+    let keeps_mesh = old.proxy.refuses_sidecar() == new.proxy.refuses_sidecar()
         && MESH_LABELS.iter().all(|key| old.labels.value(key) == new.labels.value(key));
     let added_by_cluster = pod.labels.iter().filter(|(key, _)| {
-        old.labels.value(key).is_none() && (keeps_mesh || !key.contains("istio.io/"))
+        old.labels.value(key).is_none()
+            && (keeps_mesh || !key.contains("istio.io/"))
+            && !(loses_linkerd && key.starts_with("linkerd.io/"))
     });
     Pod {
-        labels: added_by_cluster.chain(new.labels.iter()).collect::<Labels>(),
+        labels: gained
+            .into_iter()
+            .chain(added_by_cluster)
+            .chain(new.labels.iter())
+            .collect::<Labels>(),
         account: new.account.clone().unwrap_or_else(|| pod.account.clone()),
         host_network: new.host_network,
-        refuses_sidecar: new.refuses_sidecar,
+        proxy: if old.proxy == new.proxy { &pod.proxy } else { &new.proxy }.clone(),
         addresses: if new.host_network == pod.host_network {
             pod.addresses.clone()
         } else {

@@ -14,8 +14,8 @@ use serde_json::Value;
 
 use super::apply::remove_value;
 use super::{
-    Dependent, Index, NamedPort, ObjectKey, Origin, Owner, Pod, ProbePorts, WorkloadEntry,
-    controller, key, pod,
+    Dependent, Index, NamedPort, ObjectKey, Origin, Owner, Pod, ProbePorts, ProxyAnnotations,
+    WorkloadEntry, controller, key, pod,
 };
 use crate::label::labels;
 use crate::object::{Kind, Object};
@@ -41,7 +41,7 @@ impl Index {
             account: None,
             host_network: false,
             has_own_resolver: false,
-            refuses_sidecar: false,
+            proxy: ProxyAnnotations::default(),
             origin: Origin::Object,
         });
     }
@@ -118,10 +118,7 @@ impl Index {
             account,
             host_network,
             has_own_resolver: template.spec.as_ref().is_none_or(pod::has_own_resolver),
-            refuses_sidecar: template
-                .metadata
-                .as_ref()
-                .is_some_and(super::pod_traits::refuses_sidecar),
+            proxy: template.metadata.as_ref().map(ProxyAnnotations::of).unwrap_or_default(),
             origin,
         };
         let owner = controller.filter(|_| operator.is_none()).map(|owner| Owner {
@@ -130,7 +127,8 @@ impl Index {
         });
         self.set_owner(&workload, owner);
         self.deleted_workloads.remove(&workload);
-        self.workloads.insert(workload, entry);
+        self.workloads.insert(workload.clone(), entry);
+        self.update_annotated(&workload);
     }
 
     /// The selector of an object, and the labels that are left out of it. An operator that puts a
@@ -196,6 +194,7 @@ impl Index {
         self.unregister_object(kind, key);
         self.cron_periods.remove(&workload);
         self.workloads.remove(&workload);
+        self.annotated_workloads.remove(&workload);
         self.rebuild_inferred(&workload);
         workload
     }
@@ -236,6 +235,7 @@ impl Index {
         let entry = self.workloads.entry(pod.owner.clone()).or_default();
         if entry.origin <= Origin::Pods {
             entry.merge(pod.inferred_workload(&self.label_rules));
+            self.update_annotated(&pod.owner);
         }
     }
 
@@ -271,6 +271,7 @@ impl Index {
                 self.workloads.insert(workload.clone(), entry)
             }
         };
+        self.update_annotated(workload);
     }
 }
 
@@ -294,7 +295,7 @@ impl Pod {
             account: Some(self.account.clone()),
             host_network: self.host_network,
             has_own_resolver: self.has_own_resolver,
-            refuses_sidecar: self.refuses_sidecar,
+            proxy: self.proxy.clone(),
             origin: Origin::Pods,
         }
     }
@@ -308,7 +309,7 @@ impl Pod {
             && self.account == other.account
             && self.host_network == other.host_network
             && self.has_own_resolver == other.has_own_resolver
-            && self.refuses_sidecar == other.refuses_sidecar
+            && self.proxy == other.proxy
             && self.owner == other.owner
     }
 }
@@ -351,7 +352,7 @@ impl WorkloadEntry {
         // enough.
         self.host_network |= other.host_network;
         self.has_own_resolver |= other.has_own_resolver;
-        self.refuses_sidecar &= other.refuses_sidecar;
+        self.proxy.merge(&other.proxy);
         self.probe_ports.merge(other.probe_ports);
         if self.account != other.account {
             self.account = None;

@@ -7,6 +7,7 @@ use netenf_analysis::connection::Via;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::preflight::Host;
 use netenf_analysis::query::qualified_name;
+use netenf_analysis::unchecked::UnroutableCall;
 use netenf_learn::Workload;
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Peer, Policy, Protocol};
@@ -79,9 +80,8 @@ impl UsedServices {
                     Some(Err(_))
                 )
         });
-        let broken = broken.map(|((client, service), (_, port))| {
-            format!("{client} calls {} on port {port}, which would lead to no pod; check its selector and ports", qualified_name(service))
-        });
+        let broken =
+            broken.map(|((client, service), (_, port))| leads_nowhere(client, service, *port));
         let moved = self.recorded.difference(&after.recorded).map(|((service, called), (server, port))| {
             format!(
                 "port {called} of {} would no longer lead to port {port} of {}, where traffic was recorded; {NEXT_STEP}",
@@ -90,6 +90,18 @@ impl UsedServices {
         });
         broken.chain(moved).collect()
     }
+}
+
+pub(super) fn unroutable_call(call: &UnroutableCall) -> String {
+    let client = EndpointPattern::from_workload(&call.client).to_string();
+    leads_nowhere(&client, &call.service, call.transport.1)
+}
+
+fn leads_nowhere(client: &str, service: &Workload, port: u16) -> String {
+    let service = qualified_name(service);
+    format!(
+        "{client} calls {service} on port {port}, which would lead to no pod; check its selector and ports"
+    )
 }
 
 /// A warning for each `changed` workload whose recorded traffic says nothing about its new pods.
@@ -129,6 +141,7 @@ fn is_treated_alike([old, new]: [&Endpoint; 2], policies: &[Arc<Policy>]) -> boo
     };
     let mesh = |end: &Endpoint| end.as_pod().map(|pod| pod.traits.mesh);
     mesh(old) == mesh(new)
+        && old.unproxied() == new.unproxied()
         && old.named_ports().iter().all(|port| new.named_ports().contains(port))
         && policies.iter().all(|policy| {
             policy.selects(old) == policy.selects(new) && policy.all_peers().all(matches_alike)

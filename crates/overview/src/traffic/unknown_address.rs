@@ -5,7 +5,7 @@ use netenf_analysis::monitor::SideVerdict;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::PeerType;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_policy::{Action, Condition, Direction, Peer, Transport};
+use netenf_policy::{Action, Condition, Direction, Peer, Transport, Truth};
 
 use crate::cluster::Cluster;
 
@@ -42,7 +42,7 @@ pub(crate) fn candidates_for_pod<'c>(
         return Vec::new();
     };
     let mut peers = with_addresses(cluster, edge, (direction, side));
-    peers.retain(|peer| matches!(peer, Peer::Networks { blocks, except } if pod.possible_address_in(blocks, except).is_some()));
+    peers.retain(|peer| matches!(peer, Peer::Networks { blocks, except } if pod.may_be_in(blocks, except) != Truth::No));
     peers
 }
 

@@ -12,6 +12,7 @@ use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainName, DomainPattern};
 use crate::endpoint::Endpoint;
 use crate::policy::Policy;
+use crate::unproxied::UnproxiedPorts;
 
 use super::pod_selector::EVERY_POD;
 use super::rule_set::{RuleSet, RuleSetUnion};
@@ -28,6 +29,9 @@ pub struct CompiledEndpoint {
     pub(super) node: Option<Arc<str>>,
     /// For egress and ingress.
     pub(super) rules: [EndpointRules; 2],
+    pub(super) has_sidecar: bool,
+    /// The ports that it excludes from its proxy, and the same pod as a client outside the mesh.
+    pub(super) unproxied: Option<Box<(Arc<UnproxiedPorts>, Self)>>,
 }
 
 /// The rules of an endpoint in one direction, without those that concern every pod or peer.
@@ -52,12 +56,18 @@ pub(super) struct EndpointRules {
 /// The rules in force for a pod in one direction. Pods with equal ones treat all other pods alike,
 /// apart from named ports.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SubjectRules(Direction, RuleSet);
+pub struct SubjectRules(Direction, RuleSet, Option<Arc<UnproxiedPorts>>);
 
 impl CompiledEndpoint {
     /// The rules in force that apply to it.
     pub fn subject_rules(&self, direction: Direction) -> SubjectRules {
-        SubjectRules(direction, self.rules[direction_index(direction)].subject.clone())
+        let unproxied = self.unproxied.as_deref().map(|(ports, _)| Arc::clone(ports));
+        SubjectRules(direction, self.rules[direction_index(direction)].subject.clone(), unproxied)
+    }
+
+    /// The same pod as a client outside the mesh, if it excludes ports from its proxy.
+    pub fn without_proxy(&self) -> Option<&Self> {
+        self.unproxied.as_deref().map(|(_, plain)| plain)
     }
 
     pub(super) fn is_pod(&self) -> bool {
@@ -83,6 +93,13 @@ impl Engine {
             pod_selectors,
             node: endpoint.node().cloned(),
             rules: Default::default(),
+            has_sidecar: endpoint.has_sidecar(),
+            unproxied: endpoint.unproxied().map(|ports| {
+                Box::new((
+                    Arc::clone(ports),
+                    self.compile_endpoint(&endpoint.without_proxy(), domains),
+                ))
+            }),
         };
         let mut union = RuleSetUnion::default();
         for direction in Direction::BOTH {
@@ -94,6 +111,7 @@ impl Engine {
             rules.subject = union.take();
             union.extend(numbers().filter_map(|number| index.peers.get(number)));
             add_rules_by_address(&mut union, (table, index), endpoint);
+            self.add_rules_by_possible_address(&mut union, direction, endpoint);
             add_rules_by_name(&mut union, index, endpoint, domains);
             let mut peer = Candidate::new(endpoint, Some(domains));
             if index.conditional.has_own_node && matches!(endpoint, Endpoint::Node { .. }) {
@@ -189,7 +207,7 @@ fn add_rules_by_address(
         let rules = table.prefixes.matching_rules(*address);
         union.add_words(table.blocks(), |block| rules.summary(block), |word| rules.word(word));
     }
-    if endpoint.addresses().is_empty() {
+    if endpoint.addresses().is_empty() && !endpoint.lacks_address() {
         union.add(&index.all_addresses_denied);
     }
     match endpoint {

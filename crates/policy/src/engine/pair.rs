@@ -11,6 +11,7 @@ use crate::port::NamedPort;
 use crate::rule::{Action, Rule};
 use crate::tier::Layer;
 use crate::transport_set::TransportSet;
+use crate::unproxied::is_sidecar_port;
 
 use super::endpoint::CompiledEndpoint;
 use super::rule_set::{self, Bits, RuleSet, RuleSetView};
@@ -36,7 +37,7 @@ pub struct PairRules<'a> {
 }
 
 /// The rules whose subject and peers match a pair of endpoints. In one direction, pairs with equal
-/// rules and equal named ports get the same decisions.
+/// rules and equal named ports get the same decisions, unless they exclude ports from a proxy.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct MatchingRules(Vec<(usize, u64)>);
 
@@ -104,13 +105,11 @@ impl<'a> PairRules<'a> {
         if !self.subject.is_pod() {
             return Decision::NotAPod;
         }
-        if !layer.restricts(transport) {
-            return Decision::Default;
-        }
+        let Some(rules) = self.in_layer(layer, transport) else { return Decision::Default };
         let search = Search {
             table: self.table,
             subject: self.subject_rules(),
-            peer: PeerRules::of(self.peer_rules()),
+            peer: PeerRules::of(rules.peer_rules()),
             ports: self.table.ports.matching_rules(transport, || named_ports),
         };
         search.decide(layer)
@@ -161,6 +160,58 @@ impl<'a> PairRules<'a> {
 
     /// The same, if only these layers count.
     pub fn allowed_by(self, layers: &[Layer], named_ports: &[NamedPort]) -> TransportSet {
+        let mut allowed = self.allowed_through_proxies(layers, named_ports);
+        if self.direction == Direction::Egress || !layers.contains(&Layer::Mesh) {
+            return allowed;
+        }
+        let network = || {
+            let others: Vec<_> =
+                layers.iter().copied().filter(|layer| *layer != Layer::Mesh).collect();
+            self.allowed_through_proxies(&others, named_ports)
+        };
+        if let Some((ports, plain)) = self.peer.unproxied.as_deref() {
+            let mesh = self.with_peer(plain).allowed_through_proxies(&[Layer::Mesh], named_ports);
+            let direct = network().intersection(&mesh).intersection(&ports.outbound);
+            allowed = allowed.difference(&ports.outbound).union(&direct);
+        }
+        if let Some((ports, _)) = self.subject.unproxied.as_deref() {
+            allowed = allowed.union(&network().intersection(&ports.inbound));
+        }
+        allowed
+    }
+
+    /// The ports that the client or the server excludes from its proxy.
+    pub fn unproxied(self) -> TransportSet {
+        let (client, server) = self.direction.subject_and_peer(self.subject, self.peer);
+        let outbound = client.unproxied.as_deref().map(|(ports, _)| &ports.outbound);
+        let inbound = server.unproxied.as_deref().map(|(ports, _)| &ports.inbound);
+        outbound
+            .into_iter()
+            .chain(inbound)
+            .fold(TransportSet::default(), |all, ports| all.union(ports))
+    }
+
+    /// The rules with the peer that a layer sees; `None` if that layer has nothing to decide.
+    fn in_layer(self, layer: Layer, transport: Transport) -> Option<Self> {
+        if self.table.positions(layer).is_empty() {
+            return None;
+        }
+        if (layer, self.direction) != (Layer::Mesh, Direction::Ingress) {
+            return layer.restricts(transport).then_some(self);
+        }
+        let is_direct = !layer.restricts(transport)
+            || (self.subject.has_sidecar && is_sidecar_port(transport))
+            || self
+                .subject
+                .unproxied
+                .as_deref()
+                .is_some_and(|(ports, _)| ports.inbound.contains(transport));
+        let plain =
+            self.peer.unproxied.as_deref().filter(|(ports, _)| ports.outbound.contains(transport));
+        (!is_direct).then(|| plain.map_or(self, |(_, plain)| self.with_peer(plain)))
+    }
+
+    fn allowed_through_proxies(self, layers: &[Layer], named_ports: &[NamedPort]) -> TransportSet {
         let mut matching = MatchingRules::default();
         self.find_matching(&mut matching);
         let mut allowed = TransportSet::all();

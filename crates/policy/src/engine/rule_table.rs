@@ -88,6 +88,7 @@ pub(super) struct SelectorIndex {
     pub(super) all_addresses: RuleSet,
     /// Those of them that deny.
     pub(super) all_addresses_denied: RuleSet,
+    pub(super) possible_addresses: super::possible_address::RulesOfNetworks,
     pub(super) conditional: ConditionalRules,
 }
 
@@ -145,7 +146,7 @@ impl RuleTable {
         self.rules.len().div_ceil(4096)
     }
 
-    fn next_position(&self) -> u32 {
+    pub(super) fn next_position(&self) -> u32 {
         u32::try_from(self.rules.len()).unwrap_or(u32::MAX)
     }
 }

@@ -43,21 +43,47 @@ impl Policies<'_> {
         for layer in Layer::ALL {
             let policies = self.applying(layer, &query);
             if !policies.is_empty() {
-                decisions = combine(decisions, &decide_in_layer(layer, &policies, &query));
+                decisions = combine(decisions, &decide_by_proxy(layer, &policies, &query));
             }
         }
         decisions
     }
 }
 
-fn decide_in_layer(
+/// The decisions of a layer. A mesh sees the ports that skip a proxy differently, or not at all.
+fn decide_by_proxy(
     layer: Layer,
     policies: &[&Policy],
     query: &Query<'_>,
 ) -> Vec<TransportDecision> {
-    let mut partition = Partition { decided: Vec::new(), undecided: TransportSet::all() };
-    let unrestricted = TransportSet::all().difference(&layer.transports());
-    partition.decide(&unrestricted, true, DecisionReason::Default);
+    let (mut restricted, mut decided) = (layer.transports(), Vec::new());
+    let [server, client] = [query.subject, query.peer].map(|end| {
+        end.unproxied().filter(|_| (layer, query.direction) == (Layer::Mesh, Direction::Ingress))
+    });
+    if let Some(ports) = server {
+        restricted = restricted.difference(&ports.inbound);
+    }
+    let transports = TransportSet::all().difference(&restricted);
+    decided.push(TransportDecision {
+        transports,
+        is_allowed: true,
+        reason: DecisionReason::Default,
+    });
+    if let Some(ports) = client {
+        let peer = &query.peer.without_proxy();
+        let direct = restricted.take(&ports.outbound);
+        decided.extend(decide(direct, policies, &Query { peer, ..query.clone() }));
+    }
+    decided.extend(decide(restricted, policies, query));
+    decided
+}
+
+fn decide(
+    undecided: TransportSet,
+    policies: &[&Policy],
+    query: &Query<'_>,
+) -> Vec<TransportDecision> {
+    let mut partition = Partition { decided: Vec::new(), undecided };
     for tier in tiers(policies) {
         let mut passed = TransportSet::default();
         for (policy, index, rule) in rules(tier, query.direction) {

@@ -16,8 +16,10 @@ use crate::peer::{Entity, Peer};
 use crate::policy::Policy;
 use crate::port::{NamedPort, Port, PortMatch, PortRange};
 use crate::rule::{Action, Rule, RuleEffect};
+use crate::tier::Layer;
 
 /// One direction of a connection.
+#[derive(Clone)]
 pub(super) struct Query<'a> {
     pub(super) direction: Direction,
     /// The endpoint whose policies are evaluated.
@@ -66,6 +68,12 @@ impl<'a> Query<'a> {
 
     /// Whether a rule of `policy` matches both endpoints, whatever its ports are.
     pub(super) fn matches_endpoints<'p>(&self, policy: &'p Policy, rule: &'p Rule) -> Truth<'p> {
+        if (policy.tier.layer, self.direction) == (Layer::Mesh, Direction::Ingress)
+            && self.peer.skips_proxy(Direction::Egress, self.transport)
+        {
+            let peer = &self.peer.without_proxy();
+            return Query { peer, ..self.clone() }.matches_endpoints(policy, rule);
+        }
         let peer = if rule.effect() == RuleEffect::DeniesAll {
             Truth::Yes
         } else {
@@ -86,11 +94,8 @@ impl<'a> Query<'a> {
         let matches = match peer {
             Peer::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())),
             Peer::Nodes(selector) => self.nodes.iter().any(|labels| selector.matches(labels)),
-            Peer::Networks { blocks, except }
-                if action == Action::Accept
-                    && self.peer.possible_address_in(blocks, except).is_some() =>
-            {
-                return Truth::Maybe("its blocks may contain a pod whose address is not known");
+            Peer::Networks { blocks, except } if self.peer.lacks_address() => {
+                return self.peer.may_be_in(blocks, except);
             }
             Peer::Networks { blocks, except } => self.is_in_networks(blocks, except, action),
             Peer::Domains(patterns) => {

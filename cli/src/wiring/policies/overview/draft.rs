@@ -131,6 +131,7 @@ impl Inventory {
         sources.policies.append(&mut objects.policies);
         *index = objects.index;
         let (workloads, mut sidecars) = (index.roll_out(deployed), Vec::new());
+        let old_unroutable = std::mem::take(&mut self.declared.unroutable);
         if let Some((old, mut new)) = self.declarations.take().zip(objects.declarations)
             && !new.is_empty()
         {
@@ -152,6 +153,7 @@ impl Inventory {
             relabeled,
             workloads,
             sidecars,
+            unroutable: &self.declared.unroutable - &old_unroutable,
             has_fault,
         })
     }

@@ -8,6 +8,7 @@ use netenf_policy::{
 };
 
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
+use crate::hop::unproxied::as_client;
 
 /// What the policies decide about a recorded connection.
 #[derive(Debug, Clone)]
@@ -159,7 +160,7 @@ impl TrafficEvaluator<'_> {
         if let Endpoint::Pod(pod) = &mut destination {
             pod.ports.clone_from(&compiled.named_ports);
         }
-        let source = self.first_endpoint(&edge.source)?;
+        let source = as_client(self.first_endpoint(&edge.source)?, compiled.skips_proxy);
         let policies = Policies::new(egress.chain(ingress).map(|policy| &**policy));
         let (protocol, port) = (edge.protocol, edge.port);
         let domains = super::domain_cache(Some(&edge.destination.peer));

@@ -36,13 +36,14 @@ impl ClusterChecks<'_> {
         if policy.rules(Direction::Egress).is_none() {
             return Vec::new();
         }
+        let pods = self.prepare(Direction::Egress, self.pods_of(&policy.subject));
         let denied = linkerd_control_plane().filter(|(_, labels, port)| {
             let selector = Selector::of_labels(labels.clone());
             let mut known = self.workloads.in_namespace(namespace).map(|own| &own.labels);
             let labels = known.find(|own| selector.matches(own)).unwrap_or(labels);
             let pod = PodEndpoint { labels: labels.clone(), ..self.index.any_pod_in(namespace) };
-            let port = Transport::Port(Protocol::Tcp, *port);
-            !policy.allows(Direction::Egress, &Endpoint::Pod(pod), port)
+            let server = self.prepare(Direction::Egress, [Endpoint::Pod(pod)]);
+            !self.is_open(Direction::Egress, &pods, &server, *port)
         });
         let details = denied.map(|(component, _, port)| {
             format!("egress: allow TCP {port} to {namespace}/deployment/linkerd-{component}")

@@ -41,7 +41,9 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
     }))
     .unwrap();
     let index = cluster(more);
-    let checks = ClusterChecks::new(&index).run(&Resource::from(object));
+    let object = Resource::from(object);
+    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]));
+    let checks = ClusterChecks::new(&index, &outlook).run(&object);
     for check in &checks {
         let is_failure = check.name == CheckName::Ambient;
         let expected = if is_failure { CheckResult::Fail } else { CheckResult::Warn };
@@ -133,7 +135,9 @@ fn warns_about_a_waypoint_without_a_rule(
     }))
     .unwrap();
     let index = cluster(&AMBIENT.replace("ambient", &format!("ambient, {labels}")));
-    let checks = ClusterChecks::new(&index).run(&Resource::from(object));
+    let object = Resource::from(object);
+    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]));
+    let checks = ClusterChecks::new(&index, &outlook).run(&object);
     let details: Vec<String> = checks.into_iter().flat_map(|check| check.details).collect();
     let detail = |name| format!("calls of shop/deployment/db through {name} would be denied");
     assert_eq!(details, Vec::from_iter(expected.map(detail)));

@@ -99,7 +99,9 @@ fn pods_of_other_workloads_are_a_warning(
     #[case] details: &[&str],
 ) {
     let index = index(&(workload("web", web) + &workload("worker", &[worker])));
-    let checks = ClusterChecks::new(&index).run(&proposal(OWN, DB));
+    let object = proposal(OWN, DB);
+    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]));
+    let checks = ClusterChecks::new(&index, &outlook).run(&object);
     let check = checks.iter().find(|check| check.name == CheckName::Selectors);
     assert_eq!(check.map(|check| check.result), result);
     assert_eq!(check.map_or(&[][..], |check| &check.details), details);

@@ -113,7 +113,10 @@ impl<'a> Builder<'a> {
             // A Pass rule that only may match denies, at a position of its own.
             let may_deny = action == Action::Pass
                 && (is_conditional
-                    || rule.peers.iter().any(|peer| matches!(peer, Peer::Matching(_))));
+                    || rule
+                        .peers
+                        .iter()
+                        .any(|peer| matches!(peer, Peer::Matching(_) | Peer::Networks { .. })));
             for action in std::iter::once(action).chain(may_deny.then_some(Action::Deny)) {
                 let position = self.table.next_position();
                 self.table.rules.push(RuleEntry { policy: number, index: Some(index), action });
@@ -234,6 +237,7 @@ impl<'a> Builder<'a> {
             principals,
             all_addresses: RuleSet::from_positions(&self.all_addresses),
             all_addresses_denied: RuleSet::from_positions(&self.all_addresses_denied),
+            possible_addresses: std::sync::Mutex::default(),
             conditional: self.conditional.build(),
         };
         (table, index)

@@ -101,7 +101,7 @@ fn protocol() -> impl Strategy<Value = Protocol> {
 }
 
 fn number() -> impl Strategy<Value = u16> {
-    select(&[0, 1, 53, 80, 81, 254, 255, 256, 8_080, 65_535][..])
+    select(&[0, 1, 53, 80, 81, 254, 255, 256, 8_080, 15_020, 65_535][..])
 }
 
 fn port() -> impl Strategy<Value = PortMatch> {
@@ -196,6 +196,23 @@ pub(super) fn endpoint() -> impl Strategy<Value = Endpoint> {
         ports: pod.ports.to_vec(),
         identity,
         ..PodEndpoint::default()
+    });
+    let ports = || {
+        (number(), number()).prop_map(|(one, other)| {
+            let mut ports = crate::TransportSet::default();
+            ports.insert(Protocol::Tcp, one.min(other)..=one.max(other));
+            ports
+        })
+    };
+    let traits = (option::weighted(0.3, (ports(), ports())), option::of(address()));
+    let pod = (pod, traits).prop_map(|(mut pod, (unproxied, neighbor))| {
+        pod.traits.unproxied =
+            unproxied.map(|(inbound, outbound)| crate::UnproxiedPorts { inbound, outbound }.into());
+        pod.traits.mesh = pod.traits.unproxied.as_ref().map(|_| crate::MeshMode::Sidecar);
+        let network = neighbor.map(|address| ipnet::IpNet::new_assert(address, 16).trunc());
+        pod.traits.possible_networks =
+            network.filter(|_| pod.addresses.is_empty()).map(|network| [network].into());
+        pod
     });
     let name = select(&NAMES[..]).prop_map(|name| crate::dns::DomainName::parse(name).unwrap());
     prop_oneof![

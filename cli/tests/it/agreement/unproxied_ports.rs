@@ -1,0 +1,201 @@
+//! The ports that a pod excludes from the proxy of a mesh count in all commands.
+
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use super::networks::{assert_all, case};
+use super::{Case, items};
+
+/// Adds an annotation to the pod and the template of a workload.
+fn annotate(objects: &str, workload: &str, key: &str, value: &str) -> Value {
+    let mut list: Value = serde_saphyr::from_str(objects).unwrap();
+    for object in list["items"].as_array_mut().unwrap() {
+        for path in ["/metadata", "/spec/template/metadata"] {
+            if let Some(metadata) = object.pointer_mut(path)
+                && metadata["labels"]["app"] == workload
+            {
+                metadata["annotations"][key] = value.into();
+            }
+        }
+    }
+    list
+}
+
+/// Leaves out the calls between replicas.
+fn count_blocked(output: &Value) -> usize {
+    items(&output["blocked"]).filter(|edge| edge["source"] != edge["destination"]).count()
+}
+
+fn allow_only(case: &Case, account: &str) {
+    let source = json!({"principals": [format!("cluster.local/ns/shop/sa/{account}")]});
+    let policy = json!({
+        "apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy",
+        "metadata": {"name": "api", "namespace": "shop"},
+        "spec": {"selector": {"matchLabels": {"app": "api"}}, "rules": [{"from": [{"source": source}]}]},
+    });
+    case.environment.write("policy.yaml", policy.to_string());
+}
+
+/// The Service sends port 80 to 8080.
+#[rstest]
+#[case("api", "excludeInboundPorts", "25, 8080", "db", ["works", "works"])]
+#[case("api", "excludeInboundPorts", "80", "db", ["fails", "fails"])]
+#[case("api", "includeInboundPorts", "", "db", ["works", "works"])]
+#[case("api", "includeInboundPorts", "8080", "db", ["fails", "fails"])]
+#[case("api", "includeInboundPorts", "*", "db", ["fails", "fails"])]
+#[case("api", "excludeOutboundPorts", "80,8080", "web", ["works", "works"])]
+#[case("web", "excludeInboundPorts", "80,8080", "db", ["fails", "fails"])]
+#[case("web", "excludeOutboundPorts", "80", "web", ["fails", "works"])]
+#[case("web", "excludeOutboundPorts", "8080", "web", ["works", "fails"])]
+fn istio_decides_only_about_what_its_sidecars_see(
+    #[case] workload: &str,
+    #[case] key: &str,
+    #[case] value: &str,
+    #[case] account: &str,
+    #[case] to_service_and_pod: [&str; 2],
+    #[values(false, true)] has_pods: bool,
+) {
+    let edit = |objects: String| {
+        let mut list =
+            annotate(&objects, workload, &format!("traffic.sidecar.istio.io/{key}"), value);
+        list["items"].as_array_mut().unwrap().retain(|object| has_pods || object["kind"] != "Pod");
+        list.to_string()
+    };
+    let mut case = case("principal", edit, "");
+    allow_only(&case, account);
+    let [to_service, to_pod] = to_service_and_pod;
+    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [to_service; 4]);
+    let recording = "--input-file flows.jsonl";
+    assert_eq!([case.map(recording), case.draft(recording)], [to_service; 2]);
+    case.fields["to"] = "shop/sts/api:8080".into();
+    assert_eq!([case.check(), case.explain().unwrap()], [to_pod; 2]);
+}
+
+#[test]
+fn no_policy_of_istio_applies_to_the_metrics_of_a_sidecar() {
+    let mut case = case("principal", |objects| objects, "");
+    allow_only(&case, "db");
+    for (port, right) in [(15020, "works"), (15022, "fails")] {
+        case.fields["to"] = format!("shop/sts/api:{port}").into();
+        assert_eq!(case.check(), right);
+    }
+}
+
+#[rstest]
+#[case("true", 0)]
+#[case("false", 1)]
+fn prometheus_scrapes_the_sidecar_if_it_merges_the_metrics(
+    #[case] merges: &str,
+    #[case] blocked: usize,
+) {
+    let edit = |objects: String| {
+        let scraped = annotate(&objects, "api", "prometheus.io/scrape", "true").to_string();
+        annotate(&scraped, "api", "prometheus.istio.io/merge-metrics", merges).to_string()
+    };
+    let case = case("principal", edit, "");
+    allow_only(&case, "web");
+    let output = case.json(
+        "derive -f objects.yaml --against policy.yaml --monitoring kube-system/k8s-app=kube-dns",
+    );
+    assert_eq!(count_blocked(&output), blocked, "{output}");
+}
+
+/// Only the recording shows the call, with the identity that the client had before the annotation.
+#[rstest]
+#[case("80", true)]
+#[case("8080", false)]
+fn the_monitor_takes_a_recorded_call_to_pass_the_service(
+    #[case] excluded: &str,
+    #[case] is_denied: bool,
+) {
+    let case =
+        case("principal", |objects| objects.replace("http://api.shop.svc.cluster.local", ""), "");
+    case.json("learn --input-file flows.jsonl --dir monitored --backend istio");
+    assert_eq!(case.environment.run("promote --all -n shop --dir monitored").code, 0);
+    let objects = case.environment.read("objects.yaml");
+    let annotated =
+        annotate(&objects, "web", "traffic.sidecar.istio.io/excludeOutboundPorts", excluded);
+    case.environment.write("objects.yaml", annotated.to_string());
+    let output = case.json("violations --input-file flows.jsonl --dir monitored --backend istio");
+    assert_eq!(items(&output["items"]).count(), usize::from(is_denied), "{output}");
+    let (code, output) = case
+        .run("promote sts/api -n shop --protect --dry-run --dir monitored --accept window,quiet");
+    assert_eq!(code, i32::from(is_denied), "{output}");
+}
+
+#[rstest]
+#[case("principal", "web", "traffic.sidecar.istio.io/excludeOutboundPorts", "80", "fails")]
+#[case("principal", "web", "traffic.sidecar.istio.io/excludeOutboundPorts", "25", "works")]
+#[case("linkerd-opaque-port", "api", "linkerd.io/inject", "disabled", "fails")]
+#[case("linkerd-opaque-port", "api", "linkerd.io/inject", "enabled", "works")]
+fn a_new_annotation_counts_for_the_next_pods(
+    #[case] name: &str,
+    #[case] workload: &str,
+    #[case] key: &str,
+    #[case] value: &str,
+    #[case] right: &str,
+) {
+    let case = case(name, |objects| objects, "{ports: [{port: 4143}]}");
+    if name == "principal" {
+        allow_only(&case, "web");
+    }
+    let mut manifests = annotate(&case.environment.read("objects.yaml"), workload, key, value);
+    manifests["items"].as_array_mut().unwrap().retain(|object| object["kind"] == "StatefulSet");
+    case.add_object(&case.environment.read("policy.yaml"));
+    case.environment.write("policy.yaml", manifests.to_string());
+    assert_eq!([case.map(""), case.draft("--fail-on breaks")], [right; 2]);
+    let output = case.json("derive -f policy.yaml --against objects.yaml");
+    assert_eq!(count_blocked(&output), usize::from(right == "fails"), "{output}");
+}
+
+#[rstest]
+#[case("enabled", "fails")]
+#[case("disabled", "works")]
+fn templates_get_the_proxy_of_linkerd_by_annotations(#[case] of_server: &str, #[case] right: &str) {
+    let edit = |objects: String| {
+        let objects = objects
+            .replace("{name: shop}", "{name: shop, annotations: {linkerd.io/inject: enabled}}");
+        let mut list = annotate(&objects, "api", "linkerd.io/inject", of_server);
+        list["items"].as_array_mut().unwrap().retain(|object| object["kind"] != "Pod");
+        list.to_string()
+    };
+    let mut case = case("linkerd-opaque-port", edit, "{ports: [{port: 5432}]}");
+    case.fields = json!({"to": "shop/svc/api:5432", "port": 5432});
+    assert_all(&case, right);
+}
+
+#[rstest]
+#[case::skipped("{port: 9090}", "works")]
+#[case::beside_a_named_port("{port: 9090}, {port: main}", "fails")]
+fn a_rule_needs_the_tunnel_unless_all_its_ports_skip_it(#[case] ports: &str, #[case] right: &str) {
+    let edit = |objects: String| {
+        let objects = objects.replace("postgres://api.shop.svc.cluster.local:5432/shop", "");
+        annotate(&objects, "api", "config.linkerd.io/skip-inbound-ports", "9090").to_string()
+    };
+    let case = case("linkerd-opaque-port", edit, &format!("{{ports: [{ports}]}}"));
+    assert_eq!(case.preflight(&case.add_monitored_policy().unwrap()), right);
+}
+
+#[rstest]
+#[case("api", "config.linkerd.io/skip-inbound-ports", "5000-6000", 5432)]
+#[case("web", "config.linkerd.io/skip-outbound-ports", "25,5432", 5432)]
+#[case("web", "config.linkerd.io/skip-inbound-ports", "5432", 4143)]
+#[case("api", "traffic.sidecar.istio.io/excludeInboundPorts", "5432", 4143)]
+fn a_port_that_skips_linkerd_has_no_tunnel(
+    #[case] workload: &str,
+    #[case] key: &str,
+    #[case] value: &str,
+    #[case] needed: u16,
+    #[values(5432, 4143)] allowed: u16,
+) {
+    let edit = |objects: String| annotate(&objects, workload, key, value).to_string();
+    let mut case = case(
+        "linkerd-opaque-port",
+        edit,
+        &format!(
+            "{{from: [{{podSelector: {{matchLabels: {{app: web}}}}}}], ports: [{{port: {allowed}}}]}}"
+        ),
+    );
+    case.fields = json!({"to": "shop/svc/api:5432", "port": 5432});
+    assert_all(&case, if allowed == needed { "works" } else { "fails" });
+}
