@@ -14,6 +14,9 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::error::StoreError;
 use crate::store::{Listing, Scope, Stored, Version};
 
+/// How often the folder is listed at most, if files disappear while it is read.
+const MAX_WALKS: usize = 20;
+
 /// The position of an object: the index of the file, and of the document in the file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Position {
@@ -56,7 +59,9 @@ pub(super) fn collect_visiting(
             Severity::Warning | Severity::Note => collection.notes.push(diagnostic),
         }
     }
-    for path in walk.files {
+    let (mut files, mut next, mut walks) = (walk.files, 0, 1);
+    while let Some(path) = files.get(next).cloned() {
+        next += 1;
         match read::text(&path) {
             // The text may contain `needle` with YAML escapes.
             Ok(Some(text))
@@ -67,6 +72,15 @@ pub(super) fn collect_visiting(
                 collection.add(Source { path, version, documents });
             }
             Ok(_) => {}
+            // Readers take no lock, so a writer may have replaced the file by one of another name.
+            Err(_) if walks < MAX_WALKS && walk::is_removed(&path) => {
+                walks += 1;
+                let mut rest = walk::walk(&store.root, &store.real)?.files;
+                files.truncate(next);
+                files.sort_unstable();
+                rest.retain(|path| files.binary_search(path).is_err());
+                files.extend(rest);
+            }
             Err(diagnostic) => match diagnostic.severity {
                 Severity::Error => collection.broken.push((path, *diagnostic)),
                 Severity::Warning | Severity::Note => collection.notes.push(*diagnostic),

@@ -37,6 +37,7 @@ pub(super) fn walk(root: &Path, real: &Path) -> Result<Walk, StoreError> {
             Err(source) if folder == root => {
                 return Err(StoreError::Read { location: shown(root), source });
             }
+            Err(_) if is_removed(&folder) => {}
             Err(error) => walk.diagnostics.push(unreadable(&folder, &error)),
         }
     }
@@ -48,6 +49,11 @@ pub(super) fn walk(root: &Path, real: &Path) -> Result<Walk, StoreError> {
     add_links(links, real, &mut walk);
     walk.files.sort_unstable();
     Ok(walk)
+}
+
+/// Whether a listed file or folder no longer exists. A broken link does.
+pub(super) fn is_removed(path: &Path) -> bool {
+    path.symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
 }
 
 fn entries(folder: &Path) -> io::Result<Vec<(PathBuf, FileType)>> {

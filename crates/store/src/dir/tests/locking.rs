@@ -34,6 +34,23 @@ fn reading_needs_no_lock() {
 }
 
 #[test]
+fn a_reader_follows_a_file_that_is_replaced_after_the_listing() {
+    for (new_name, expected) in [("0.yaml", "api web"), ("z.yaml", "api web"), (".gone", "api")] {
+        let folder =
+            Folder::with(&[("a.yaml", &text("shop", "api")), ("b.yaml", &text("shop", "web"))]);
+        let mut names = Vec::new();
+        let listed = folder.open().list_unloaded(|object| {
+            if names.is_empty() {
+                std::fs::rename(folder.join("b.yaml"), folder.join(new_name)).unwrap();
+            }
+            names.push(object.key().name);
+        });
+        assert_eq!(listed.unwrap().0.diagnostics, []);
+        assert_eq!(names.join(" "), expected);
+    }
+}
+
+#[test]
 fn a_store_opened_for_reading_does_not_write() {
     let folder = Folder::new();
     let error = folder
