@@ -9,9 +9,10 @@ use std::mem;
 use std::sync::{PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
+use foldhash::HashMapExt as _;
 use netenf_analysis::connection::recorded;
 use netenf_analysis::monitor::{
-    Comparison, DeniedTraffic, Monitor, MonitoredPolicy, describe_edge, to_violation,
+    Comparison, DeniedTraffic, EndpointCache, Monitor, MonitoredPolicy, describe_edge, to_violation,
 };
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
@@ -30,13 +31,15 @@ const FIRST_PART: usize = 64;
 /// Number of connections and of observations.
 type Counts = (u64, u64);
 
+type CountsByKey = foldhash::HashMap<u64, Counts>;
+
 /// Evaluates what was learned since the last evaluation.
 #[derive(Debug, Default)]
 pub(crate) struct ViolationTracker {
     /// Evaluated counts by the key of the edge: 24 bytes for each edge.
-    edges: HashMap<u64, Counts>,
+    edges: CountsByKey,
     /// Evaluated counts by the key of the denial.
-    denials: HashMap<u64, Counts>,
+    denials: CountsByKey,
     /// Time of the newest evaluated observation.
     evaluated_until: Option<Timestamp>,
     /// Observations that are violations, by the outcome that the learner gives them.
@@ -188,7 +191,7 @@ fn find_in_parts(
 ) -> Vec<DeniedTraffic> {
     let (edges, denials) = (mem::take(&mut result.edges), mem::take(&mut result.denials));
     let (mut edges, mut denials) = (edges.into_iter(), denials.into_iter());
-    let (mut denied, mut size) = (Vec::new(), FIRST_PART);
+    let (mut denied, mut size, mut cache) = (Vec::new(), FIRST_PART, EndpointCache::default());
     loop {
         result.edges = edges.by_ref().take(size).collect();
         result.denials = denials.by_ref().take(size).collect();
@@ -197,12 +200,10 @@ fn find_in_parts(
         }
         let started = Instant::now();
         let index = index.read().unwrap_or_else(PoisonError::into_inner);
-        denied.extend(monitor.find_violations(&index, result));
-        differences.add(&recorded::compare_with_source(monitor, &index, result));
+        denied.extend(monitor.find_violations(&index, result, &mut cache));
+        differences.add(&recorded::compare_with_source(monitor, &index, result, &mut cache));
         drop(index);
-        // Each part compiles its endpoints, so small parts would take long in total.
         size = match started.elapsed() {
-            time if time < LOCK_TIME / 8 => size * 8,
             time if time < LOCK_TIME / 2 => size * 2,
             time if time < LOCK_TIME => size,
             _ => (size / 2).max(1),
@@ -234,7 +235,7 @@ fn violations_by_policy(
 
 /// The counts that are new, by key. Several entries may share a key.
 struct NewCounts {
-    by_key: HashMap<u64, Counts>,
+    by_key: CountsByKey,
     /// The key of each remaining entry.
     keys: std::vec::IntoIter<u64>,
 }
@@ -243,9 +244,9 @@ impl NewCounts {
     /// Compares `entries` with the evaluated counts, and marks them as evaluated.
     fn new(
         entries: impl ExactSizeIterator<Item = (u64, Counts)>,
-        evaluated: &mut HashMap<u64, Counts>,
+        evaluated: &mut CountsByKey,
     ) -> Self {
-        let mut by_key: HashMap<u64, Counts> = HashMap::with_capacity(entries.len());
+        let mut by_key = CountsByKey::with_capacity(entries.len());
         let mut keys = Vec::with_capacity(entries.len());
         for (key, counts) in entries {
             let total = by_key.entry(key).or_default();

@@ -127,15 +127,17 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
         text.push_str(&format!("\n  {}", escaped(&line)));
     }
     let Explanation { egress, ingress } = &answer.explanation;
+    let denial = if answer.verdict == Verdict::Unknown { "may deny" } else { verdict_name(false) };
+    let width = denial.len().max(verdict_name(true).len());
     for (direction, decision) in [("egress", egress), ("ingress", ingress)] {
-        let verdict = verdict_name(decision.is_allowed);
+        let verdict = if decision.is_allowed { verdict_name(true) } else { denial };
         text.push_str(&format!(
-            "\n  {direction:<7}  {verdict:<5}  {}",
+            "\n  {direction:<7}  {verdict:<width$}  {}",
             escaped(&decision.reason.to_string())
         ));
         if let Some(nearest) = &decision.nearest_rule {
             let nearest = format!("nearest: {nearest}");
-            text.push_str(&format!("\n                  {}", escaped(&nearest)));
+            text.push_str(&format!("\n             {:width$}{}", "", escaped(&nearest)));
         }
     }
     text + "\n"

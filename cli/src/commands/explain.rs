@@ -79,7 +79,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let global = &args.input.with_store(global)?;
     let policies = args.input.read(global)?;
     let context = policies.query_context(global);
-    let reachability = policies.reachability();
+    let reachability = policies.reachability().with_certain_links();
     let of_nodes: BTreeSet<_> =
         policies.index.node_policies().iter().map(|(_, policy)| policy.object.whole()).collect();
     for policy in of_nodes {

@@ -68,7 +68,6 @@ fn condition(whole: &Condition) -> String {
         Condition::All(parts) => parts.iter().map(part).collect::<Vec<_>>().join(" and "),
         Condition::Any(parts) => parts.iter().map(part).collect::<Vec<_>>().join(" or "),
         Condition::Not(inner) => format!("not {}", part(inner)),
-        Condition::Assuming(_, inner) => part(inner),
         Condition::Pods(set) => pod_set(set),
         Condition::Property(name, test) => property(name, test),
         Condition::Nodes(selector) => peer(&Peer::Nodes(selector.clone())),

@@ -10,6 +10,7 @@ mod changed_objects;
 mod generated;
 mod networks;
 mod other_policies;
+mod recordings;
 mod unproxied_ports;
 
 /// A case in a working directory.

@@ -358,9 +358,9 @@ fn resolves_services_to_their_pods() {
       the pod calls itself through a Service
       shop/pod/api-6f5d9c7d8-4tsvd cannot resolve api.shop.svc, because DNS (53/UDP) is denied: BaselineAdminNetworkPolicy default rule 1, Baseline tier
       for example shop/pod{app=api,pod-template-hash=6f5d9c7d8} -> shop/pod{app=api,pod-template-hash=6f5d9c7d8}
-      egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this peer
-      ingress  allow  no rule matches: allowed by default
+      egress   may deny  BaselineAdminNetworkPolicy default rule 1, Baseline tier
+                         nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this peer
+      ingress  allow     no rule matches: allowed by default
     ----- stderr -----
     note: Service shop/api 80/TCP forwards to 8080/TCP of shop/deployment/api
     ");

@@ -66,9 +66,9 @@ fn exits_with_3_if_the_answer_depends_on_an_unknown_address() {
       the address of api.example.com is unknown: allowed unless it is a private address (10.0.0.0/8)
       shop/pod/web may not resolve api.example.com: no rule is known to allow the cluster's DNS
       for example shop/pod/web -> 10.0.0.0
-      egress   deny   no rule of NetworkPolicy shop/web allows it
-                      nearest: NetworkPolicy shop/web rule 1, but its address is excepted
-      ingress  allow  not a pod: no policy applies to it
+      egress   may deny  no rule of NetworkPolicy shop/web allows it
+                         nearest: NetworkPolicy shop/web rule 1, but its address is excepted
+      ingress  allow     not a pod: no policy applies to it
     ");
     let json: serde_json::Value =
         serde_json::from_str(&environment.run(&format!("{check} -o json")).stdout).unwrap();

@@ -13,11 +13,9 @@ use std::sync::Arc;
 use netenf_learn::mesh::AMBIENT_PROBES;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{
-    DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Protocol, Waypoint,
-};
+use netenf_policy::{Direction, Endpoint, Protocol, Waypoint};
 
-use crate::hop::{Ports, Proxy};
+use crate::hop::{Ports, Proxy, doubt_about};
 use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 
@@ -265,19 +263,6 @@ pub fn restricted_probes(index: &Index, workload: &Workload) -> Vec<(Endpoint, u
     let [ipv4, ipv6] = AMBIENT_PROBES;
     let client = if pod.addresses().first().is_some_and(IpAddr::is_ipv6) { ipv6 } else { ipv4 };
     ports.into_iter().map(|port| (Endpoint::Address(client), port)).collect()
-}
-
-/// A doubt that names what denies; `None` if the decision allows.
-pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<Doubt> {
-    let (policy, rule) = match &decision.reason {
-        DecisionReason::Rule(rule) => (rule.policy.clone(), rule.name.clone()),
-        DecisionReason::Isolated(policies) => (policies.first()?.clone(), None),
-        DecisionReason::NotAPod
-        | DecisionReason::SamePod
-        | DecisionReason::OwnNode
-        | DecisionReason::Default => return None,
-    };
-    (!decision.is_allowed).then(|| Doubt { policy, rule, reason: reason.to_owned() })
 }
 
 fn is_api_server(index: &Index, servers: &[Endpoint], transport: (Protocol, u16)) -> bool {

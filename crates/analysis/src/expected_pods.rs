@@ -125,7 +125,7 @@ impl<'a> ExpectedPods<'a> {
                 node: pod.node.clone(),
                 traits: PodTraits {
                     lacks_enforcer: pod.traits.lacks_enforcer,
-                    unproxied: pod.traits.unproxied.clone(),
+                    proxy_settings: pod.traits.proxy_settings.clone(),
                     possible_networks: pod.traits.possible_networks.clone(),
                     ..template.traits.clone()
                 },

@@ -11,13 +11,16 @@ use netenf_learn::mesh::{Tunnel, linkerd_namespace};
 use netenf_learn::proposal::Peer;
 use netenf_learn::{PeerType, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Direction, Endpoint, Layer, MeshMode, PodEndpoint, Protocol};
+use netenf_policy::{
+    DecisionReason, Direction, Doubt, Endpoint, ExplainedDecision, Layer, MeshMode, PodEndpoint,
+    Protocol, TransportSet,
+};
 
 pub(crate) mod unproxied;
 
 /// The ports that every version of Linkerd sends through its proxy's port, unless it is configured
 /// otherwise (Linkerd's documentation, "TCP Proxying and Protocol Detection").
-pub(crate) const LINKERD_OPAQUE_PORTS: [u16; 8] = [25, 587, 3306, 4444, 5432, 6379, 9300, 11211];
+const LINKERD_OPAQUE_PORTS: [u16; 8] = [25, 587, 3306, 4444, 5432, 6379, 9300, 11211];
 
 /// The port that each enforcer sees; `None` if the hop does not pass that enforcer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -43,7 +46,7 @@ pub enum Detour {
     ServicePort(u16),
     /// A Service that sends the connection back to the client's own pod.
     Hairpin,
-    /// No proxy, since the client excludes the port from its own.
+    /// No proxy, since the client excludes the port or address from its own.
     Unproxied,
 }
 
@@ -111,7 +114,7 @@ impl fmt::Display for Detour {
                     "the network plugin checks egress on the Service's port {port}, address and selector"
                 )
             }
-            Self::Unproxied => formatter.write_str("an annotation of the client excludes the port from its proxy, so it has no mesh identity"),
+            Self::Unproxied => formatter.write_str("an annotation of the client excludes the port or address from its proxy, so it has no mesh identity"),
             Self::Hairpin => formatter.write_str("the pod calls itself through a Service"),
         }
     }
@@ -185,7 +188,14 @@ pub(crate) fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -
     };
     Some(match endpoint {
         Endpoint::Pod(pod) => {
-            Endpoint::Pod(PodEndpoint { addresses: in_family(&pod.addresses)?, ..pod.clone() })
+            let mut pod = PodEndpoint { addresses: in_family(&pod.addresses)?, ..pod.clone() };
+            if let Some(networks) = &mut pod.traits.possible_networks
+                && networks.iter().any(|network| is_family(&network.addr()))
+            {
+                *networks =
+                    networks.iter().copied().filter(|network| is_family(&network.addr())).collect();
+            }
+            Endpoint::Pod(pod)
         }
         Endpoint::Node { name, labels, addresses } => Endpoint::Node {
             name: name.clone(),
@@ -195,4 +205,33 @@ pub(crate) fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -
         Endpoint::Address(address) => Endpoint::Address(*in_family(&[*address])?.first()?),
         Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown => endpoint.clone(),
     })
+}
+
+/// The ports of a server that every version of Linkerd sends through its proxy's port.
+pub(crate) fn opaque_ports(server: &Endpoint) -> TransportSet {
+    server
+        .proxy_settings()
+        .and_then(|proxy| proxy.opaque.clone())
+        .unwrap_or_else(|| tcp(&LINKERD_OPAQUE_PORTS))
+}
+
+pub(crate) fn tcp(ports: &[u16]) -> TransportSet {
+    let mut set = TransportSet::default();
+    for &port in ports {
+        set.insert(Protocol::Tcp, port..=port);
+    }
+    set
+}
+
+/// A doubt that names what denies; `None` if the decision allows.
+pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<Doubt> {
+    let (policy, rule) = match &decision.reason {
+        DecisionReason::Rule(rule) => (rule.policy.clone(), rule.name.clone()),
+        DecisionReason::Isolated(policies) => (policies.first()?.clone(), None),
+        DecisionReason::NotAPod
+        | DecisionReason::SamePod
+        | DecisionReason::OwnNode
+        | DecisionReason::Default => return None,
+    };
+    (!decision.is_allowed).then(|| Doubt { policy, rule, reason: reason.to_owned() })
 }

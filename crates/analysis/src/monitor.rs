@@ -30,7 +30,7 @@ pub use compiled::Monitor;
 pub use denial_by_others::{denial_to_violation, denials_by_others};
 use in_force::InForce;
 use traffic::TrafficEvaluator;
-pub use traffic::{DenialCause, EdgeVerdict, SideVerdict};
+pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};
 pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};
 
 /// A `WorkloadNetworkPolicy`, prepared for evaluation.
@@ -62,6 +62,8 @@ pub struct DeniedTraffic {
     pub edge: ObservedEdge,
     /// The rule of another tier that denies it, or `None` if no rule of the policy allows it.
     pub rule: Option<RuleId>,
+    /// A policy of an earlier tier, if that tier denies it for lack of a rule.
+    pub isolated_by: Option<Arc<Policy>>,
     /// If the policy protects: the policies in monitor mode that would allow it if they did too.
     pub allowed_by: Vec<PolicyObject>,
     /// Whether the enforcer denied it although a rule of the policy allows it.
@@ -185,6 +187,7 @@ impl MonitoredPolicy {
             direction,
             edge,
             rule: None,
+            isolated_by: None,
             allowed_by: Vec::new(),
             is_unexpected: false,
             other_protocol: None,
@@ -259,8 +262,9 @@ impl Monitor {
         &self,
         index: &Index,
         outcome: &mut LearningResult,
+        cache: &mut EndpointCache,
     ) -> Vec<DeniedTraffic> {
-        let mut evaluator = TrafficEvaluator::new(self, index);
+        let mut evaluator = TrafficEvaluator::resume(self, index, cache);
         let mut all = Vec::new();
         for edge in &outcome.edges {
             let found = evaluator.denied(edge);
@@ -276,6 +280,7 @@ impl Monitor {
             }
             all.extend(found);
         }
+        evaluator.finish(cache);
         outcome.funnel.skipped.retain(|_, count| *count > 0);
         all
     }
@@ -290,7 +295,11 @@ pub fn find_violations(
     if monitored_policies.is_empty() {
         return Vec::new();
     }
-    Monitor::new(index, monitored_policies).find_violations(index, outcome)
+    Monitor::new(index, monitored_policies).find_violations(
+        index,
+        outcome,
+        &mut EndpointCache::default(),
+    )
 }
 
 fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {

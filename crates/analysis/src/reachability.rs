@@ -39,13 +39,14 @@ pub mod side;
 mod trust_domain;
 mod tunnel;
 mod unknown;
+mod unproxied;
 pub mod waypoint;
 
 pub use answer::{Answer, Outcome};
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};
 pub use change::{ReachabilityChange, ReachabilitySnapshot, compare, newly_allowed};
 pub(crate) use equivalence::EquivalenceClass;
-use equivalence::representative_pairs;
+use equivalence::{EndpointPair, representative_pairs};
 use firewall::NodePolicies;
 pub use group::{Group, GroupLink};
 pub use link::LinkEndpoint;
@@ -76,8 +77,19 @@ pub struct Reachability {
     pub(crate) node_firewalls: Vec<Direction>,
     /// The firewalls of nodes for lists of ports. A route takes them from its index.
     node_policies: NodePolicies,
-    /// Whether a firewall that may not apply counts in favour of a connection.
-    is_permissive: bool,
+    undecided: Undecided,
+}
+
+/// How lists of ports count unknown verdicts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Undecided {
+    /// As denied, but a port that one version of Linkerd allows is open for some pairs. So a single
+    /// comparison shows that it opens or closes.
+    Partial,
+    /// As denied. [`Reachability::unknown_links`] has these ports.
+    Denied,
+    /// As allowed.
+    Allowed,
 }
 
 /// A workload with its endpoints in groups that policies treat alike.
@@ -168,7 +180,7 @@ impl Reachability {
             }),
             engine,
             node_policies,
-            is_permissive: false,
+            undecided: Undecided::Partial,
             node_firewalls: Direction::BOTH.to_vec(),
             domains: DomainCache::default(),
             world: address_range::split_at_blocks(&blocks),
@@ -307,23 +319,34 @@ impl Reachability {
         sources: &[EquivalenceClass],
         destinations: &[EquivalenceClass],
     ) -> AllowedTransports {
-        let of_pairs = representative_pairs(sources, destinations).map(|pair| {
-            let (tunnel, named_ports) = (pair.tunnel(), pair.destination.named_ports());
+        let of_pair = |pair: EndpointPair<'_>| {
             let sides = pair.rules(&self.engine);
-            let sides = sides.map(|(_, rules)| tunnel::allowed(rules, layers, tunnel, named_ports));
+            let sides = sides
+                .map(|(_, rules)| tunnel::allowed(rules, layers, pair.tunnel(), pair.destination));
             let firewalls = Direction::BOTH
                 .into_iter()
                 .filter_map(|side| self.allowed_by_firewall(&pair, side));
-            sides
-                .chain(firewalls.map(AllowedTransports::from))
-                .reduce(|egress, ingress| egress.combine(&ingress, TransportSet::intersection))
-                .unwrap_or_else(|| TransportSet::all().into())
+            let allowed = sides.chain(firewalls.map(|ports| [ports.clone(), ports])).reduce(
+                |[recent, older], next| {
+                    [recent.intersection(&next[0]), older.intersection(&next[1])]
+                },
+            );
+            allowed.map_or_else(
+                || TransportSet::all().into(),
+                |ports| self.undecided.merge_versions(ports),
+            )
+        };
+        let merge = |all: AllowedTransports, more: AllowedTransports| AllowedTransports {
+            any_pair: all.any_pair.union(&more.any_pair),
+            every_pair: all.every_pair.intersection(&more.every_pair),
+        };
+        let of_servers = destinations.chunks(1).filter_map(|servers| {
+            let by_address = self.clients_by_address(sources, &servers[0]);
+            representative_pairs(by_address.as_deref().unwrap_or(sources), servers)
+                .map(of_pair)
+                .reduce(merge)
         });
-        let all = of_pairs.reduce(|all, pair| AllowedTransports {
-            any_pair: all.any_pair.union(&pair.any_pair),
-            every_pair: all.every_pair.intersection(&pair.every_pair),
-        });
-        all.unwrap_or_default()
+        of_servers.reduce(merge).unwrap_or_default()
     }
 
     fn compile(&self, endpoint: &Endpoint) -> CompiledEndpoint {

@@ -124,7 +124,12 @@ pub fn denials_by_others(
         if index.plugin_policies().is_empty() {
             monitor::Comparison::default()
         } else {
-            recorded::compare_with_source(&monitor::Monitor::new(index, policies), index, learned)
+            recorded::compare_with_source(
+                &monitor::Monitor::new(index, policies),
+                index,
+                learned,
+                &mut monitor::EndpointCache::default(),
+            )
         };
     attributed.extend(monitor::denials_by_others(index, policies, &learned.denials));
     let differences = [

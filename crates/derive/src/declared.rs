@@ -192,7 +192,7 @@ fn unchecked_connections(
 ) -> Vec<UncheckedConnection> {
     let mut ports = crate::audit::to_set(edge.port);
     let fix = match edge.port {
-        _ if kind == UncheckedKind::Mesh => "Istio needs it, so allow this port",
+        _ if kind == UncheckedKind::Mesh => "the mesh needs it, so allow this port",
         _ if kind == UncheckedKind::Guess => "this is a guess; see kubectl netenf derive --explain",
         Some(port) if is_to_unknown_host(edge) => {
             ports.insert(port.protocol, 1..=u16::MAX);

@@ -53,6 +53,7 @@ pub(crate) struct Inventory<'a> {
     pub(crate) services: BTreeMap<Arc<str>, BTreeMap<String, Service<'a>>>,
     /// The labels of all known namespaces.
     pub(crate) namespaces: BTreeMap<Arc<str>, Labels>,
+    pub(crate) namespace_annotations: BTreeMap<Arc<str>, Labels>,
     /// The namespaces that get policies.
     pub(crate) managed: BTreeSet<Arc<str>>,
     pub(crate) findings: BTreeSet<Finding>,
@@ -213,6 +214,10 @@ impl<'a> Inventory<'a> {
             (name, labels)
         };
         self.namespaces = used.chain(objects).map(with_name).collect();
+        self.namespace_annotations = self
+            .known("Namespace")
+            .map(|object| (object.name().into(), object.value.labels("metadata.annotations")))
+            .collect();
     }
 
     /// Finds the backends of each Service. Its selector stands for those that nothing describes.

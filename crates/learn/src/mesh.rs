@@ -25,12 +25,15 @@ pub const SERVER_OUTSIDE_NOTE: &str = "no mesh identity: this server is outside 
 pub const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
 
 /// The label of the pods of Linkerd's control plane.
-const LINKERD_COMPONENT_LABEL: &str = "linkerd.io/control-plane-component";
+pub const LINKERD_COMPONENT_LABEL: &str = "linkerd.io/control-plane-component";
 
 /// The components and TCP ports from which Linkerd's proxy gets its certificate, endpoints and
 /// policies. It does not start without them.
-const LINKERD_CONTROL_PLANE: [(&str, u16); 3] =
+pub const LINKERD_CONTROL_PLANE: [(&str, u16); 3] =
     [("identity", 8080), ("destination", 8086), ("destination", 8090)];
+
+/// The annotation by which a pod or namespace asks for Linkerd's proxy, or refuses it.
+pub const LINKERD_INJECT: &str = "linkerd.io/inject";
 
 /// The label or annotation by which a pod asks for Istio's sidecar, or refuses it.
 pub const ISTIO_INJECT: &str = "sidecar.istio.io/inject";

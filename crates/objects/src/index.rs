@@ -94,8 +94,8 @@ const MAX_OWNER_DEPTH: usize = 8;
 pub struct Index {
     change_count: ChangeCount,
     namespaces: BTreeMap<Arc<str>, Labels>,
-    /// Those of them whose pods get Linkerd's proxy.
-    linkerd_namespaces: BTreeSet<Arc<str>>,
+    /// Their annotations for proxies, if they have any.
+    namespace_proxies: BTreeMap<Arc<str>, ProxyAnnotations>,
     /// Kinds and names of the objects of each namespace that has any.
     objects_by_namespace: BTreeMap<Arc<str>, BTreeSet<KindAndName>>,
     pods: HashMap<ObjectKey, Pod>,
@@ -115,6 +115,8 @@ pub struct Index {
     workloads: BTreeMap<Workload, WorkloadEntry>,
     /// Those of them with annotations for a proxy.
     annotated_workloads: BTreeSet<Workload>,
+    /// Those of them that are Linkerd's destination controller.
+    linkerd_controllers: BTreeSet<Workload>,
     deleted_workloads: HashMap<Workload, deleted_workload::Deletion>,
     services: BTreeMap<ObjectKey, Service>,
     services_by_address: HashMap<IpAddr, SmallSet<ObjectKey>>,

@@ -10,7 +10,7 @@ use netenf_policy::{Direction, PolicyObject};
 use crate::cluster::Cluster;
 
 use crate::posture::{Status, explain_command};
-use crate::report::{Connection, Edge, NextStep, Node, NodeKind, Overview};
+use crate::report::{Connection, Edge, EdgeState, NextStep, Node, NodeKind, Overview};
 use crate::traffic::Traffic;
 
 pub(crate) mod connection;
@@ -42,7 +42,18 @@ pub(crate) fn build(
             .map_or_else(|| other(&link.edge.destination.peer, Direction::Egress), End::Member);
         let connection = connection::describe(cluster, link);
         let is_folded = !connection.state.is_problem() && connection::is_routine(cluster, link);
-        connection::merge(edges.entry((from, to, is_folded)).or_default(), connection);
+        let known = edges.entry((from, to, is_folded)).or_default();
+        // A recording does not show what policies see of such a call.
+        let is_hidden = connection.state == EdgeState::WouldDeny
+            && link.way.as_ref().is_some_and(|way| way.has_detour)
+            && !known
+                .iter()
+                .any(|other| other.ports == connection.ports && other.state.is_problem());
+        if is_hidden {
+            known.push(connection);
+        } else {
+            connection::merge(known, connection);
+        }
     }
     denied_lookups::add(cluster, &mut edges);
     unused::add(cluster, traffic, &mut edges);

@@ -54,10 +54,6 @@ impl<'e> Candidate<'e> {
             Condition::All(parts) => Truth::all(parts.iter().map(|part| self.meets(part))),
             Condition::Any(parts) => Truth::any(parts.iter().map(|part| self.meets(part))),
             Condition::Not(inner) => self.meets(inner).negated(),
-            Condition::Assuming(value, inner) => match self.meets(inner) {
-                Truth::Maybe(_) => (*value).into(),
-                decided @ (Truth::No | Truth::Yes) => decided,
-            },
             Condition::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())).into(),
             Condition::Property(property, test) => {
                 pod.map_or(Truth::No, |pod| has_property(pod, property, test))
@@ -125,7 +121,14 @@ impl<'e> Candidate<'e> {
         let is_private = |block: &IpNet| {
             PRIVATE.iter().any(|private| private.contains(block) || block.contains(private))
         };
+        let networks =
+            self.endpoint.as_pod().and_then(|pod| pod.traits.possible_networks.as_deref());
+        let is_ipv6 = networks
+            .is_some_and(|networks| networks.iter().all(|network| network.addr().is_ipv6()));
         Truth::any(blocks.iter().map(|block| match block {
+            IpNet::V4(_) if is_ipv6 => Truth::No,
+            IpNet::V6(block) if is_ipv6 && block.prefix_len() == 0 => Truth::Yes,
+            IpNet::V6(_) if is_ipv6 => Truth::Maybe(UNKNOWN_ADDRESS),
             IpNet::V4(block) if block.prefix_len() == 0 => Truth::Yes,
             _ if is_in_cluster && !is_private(block) => Truth::No,
             _ => Truth::Maybe(UNKNOWN_ADDRESS),

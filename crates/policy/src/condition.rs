@@ -1,7 +1,7 @@
 //! Conditions on an endpoint, for languages that say more than lists of peers can.
 //!
 //! A condition may be undecided, because an endpoint is not known well enough or a field cannot be
-//! evaluated. Both evaluators then deny, and `Policies::doubt` says
+//! evaluated. Both evaluators then allow only what is allowed either way, and `Policies::doubt` says
 //! whether the verdict depends on it.
 //!
 //! Conditions apply to described endpoints. Verdicts on packets are for Kubernetes' own policies,
@@ -26,8 +26,6 @@ pub enum Condition {
     Any(Vec<Condition>),
     /// This does not hold.
     Not(Box<Condition>),
-    /// This holds; if it is undecided, it has the given value.
-    Assuming(bool, Box<Condition>),
     /// It is one of these pods.
     Pods(PodSet),
     /// It is a pod with this property, and the value passes the test.
@@ -176,7 +174,7 @@ impl Condition {
             loop {
                 match open.pop()? {
                     Self::All(parts) | Self::Any(parts) => open.extend(parts.iter().rev()),
-                    Self::Not(inner) | Self::Assuming(_, inner) => open.push(inner),
+                    Self::Not(inner) => open.push(inner),
                     leaf => return Some(leaf),
                 }
             }

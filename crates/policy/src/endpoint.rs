@@ -14,9 +14,10 @@ use crate::explanation::DecisionReason;
 use crate::foreign::ForeignEndpoint;
 use crate::label::Labels;
 use crate::mesh::MeshMode;
+use crate::peer::Peer;
 use crate::pod_set::PodLabels;
 use crate::port::{NamedPort, Protocol};
-use crate::unproxied::UnproxiedPorts;
+use crate::unproxied::ProxySettings;
 
 /// The name of [`Endpoint::api_server`]. No node can have it.
 pub const API_SERVER_NODE: &str = "_apiserver";
@@ -91,8 +92,8 @@ pub struct PodTraits {
     pub account_labels: Option<Labels>,
     /// Whether and how it is in the mesh, if that is known.
     pub mesh: Option<MeshMode>,
-    /// The ports that it excludes from its proxy.
-    pub unproxied: Option<Arc<UnproxiedPorts>>,
+    /// Set if it changes what its proxy carries.
+    pub proxy_settings: Option<Arc<ProxySettings>>,
     /// Set if the endpoint stands for the waypoint in front of the pod.
     pub waypoint: Option<Waypoint>,
     /// Whether policies also decide about connections from its own node.
@@ -156,36 +157,29 @@ impl Endpoint {
         self.as_pod().is_some_and(|pod| pod.traits.possible_networks.is_some())
     }
 
-    /// Whether a pod without a known address is in `blocks`, and not in `except`. It is certain only
+    /// Whether a pod without a known address is in the networks among `peers`. It is certain only
     /// for blocks of all addresses. Blocks of fewer than 256 addresses name single hosts.
-    pub fn may_be_in(&self, blocks: &[IpNet], except: &[IpNet]) -> Truth<'static> {
+    pub fn may_be_in(&self, peers: &[Peer]) -> Truth<'static> {
         let Some(networks) = self.as_pod().and_then(|pod| pod.traits.possible_networks.as_deref())
         else {
             return Truth::No;
         };
+        let lists = peers.iter().filter_map(|peer| {
+            let Peer::Networks { blocks, except } = peer else { return None };
+            Some((blocks, except))
+        });
         let is_covered = |network: &IpNet| {
-            blocks.iter().any(|block| block.prefix_len() == 0 && block.contains(network))
-                && !except.iter().any(|gap| gap.contains(network) || network.contains(gap))
+            lists.clone().any(|(blocks, except)| {
+                blocks.iter().any(|block| block.prefix_len() == 0 && block.contains(network))
+                    && !except.iter().any(|gap| gap.contains(network) || network.contains(gap))
+            })
         };
         if networks.iter().all(is_covered) {
-            return Truth::Yes;
-        }
-        let wide = blocks.iter().filter(|block| block.max_prefix_len() - block.prefix_len() >= 8);
-        let overlaps = wide.flat_map(|block| {
-            networks.iter().filter_map(move |network| {
-                if block.contains(network) {
-                    Some(network)
-                } else {
-                    network.contains(block).then_some(block)
-                }
-            })
-        });
-        let mut ranges = overlaps.flat_map(|overlap| {
-            let parts =
-                split_at_blocks(&except.iter().chain([overlap]).copied().collect::<BTreeSet<_>>());
-            parts.into_iter().filter(|range| overlap.contains(&range.first))
-        });
-        if ranges.any(|range| !except.iter().any(|gap| gap.contains(&range.first))) {
+            Truth::Yes
+        } else if lists
+            .into_iter()
+            .any(|(blocks, except)| has_wide_overlap(networks, blocks, except))
+        {
             Truth::Maybe("its blocks may contain a pod whose address is not known")
         } else {
             Truth::No
@@ -233,4 +227,24 @@ pub fn unrestricted_reason(
         }
         _ => None,
     }
+}
+
+/// Whether a block of at least 256 addresses has some in `networks` that are in no exception.
+fn has_wide_overlap(networks: &[IpNet], blocks: &[IpNet], except: &[IpNet]) -> bool {
+    let wide = blocks.iter().filter(|block| block.max_prefix_len() - block.prefix_len() >= 8);
+    let overlaps = wide.flat_map(|block| {
+        networks.iter().filter_map(move |network| {
+            if block.contains(network) {
+                Some(network)
+            } else {
+                network.contains(block).then_some(block)
+            }
+        })
+    });
+    let mut ranges = overlaps.flat_map(|overlap| {
+        let parts =
+            split_at_blocks(&except.iter().chain([overlap]).copied().collect::<BTreeSet<_>>());
+        parts.into_iter().filter(|range| overlap.contains(&range.first))
+    });
+    ranges.any(|range| !except.iter().any(|gap| gap.contains(&range.first)))
 }

@@ -57,7 +57,7 @@ use crate::label::Labels;
 use crate::packet::Packet;
 use crate::peer::Peer;
 use crate::policy::{Policy, PolicyObject};
-use crate::rule::Rule;
+use crate::rule::{Action, Rule};
 
 mod address_owner;
 mod condition_index;
@@ -102,7 +102,7 @@ pub struct Engine {
     stale: Vec<Direction>,
     address_claims: address_owner::AddressClaims,
     scratch: RuleSetUnion,
-    /// Whether the unknown address of a pod counts in favour of a connection.
+    /// Whether what is undecided counts in favour of a connection.
     is_permissive: bool,
 }
 
@@ -131,12 +131,12 @@ impl Engine {
 
     /// Compiles these policies, without any pods.
     pub fn of_policies(policies: impl IntoIterator<Item = Arc<Policy>>) -> Self {
-        let mut engine = Self::default();
-        for policy in policies {
-            engine.apply_policy(policy);
-        }
-        engine.compile();
-        engine
+        Self::default().with_policies(policies)
+    }
+
+    /// Compiles what the policies allow if all that is undecided turns out in favour of a connection.
+    pub fn permissive(policies: impl IntoIterator<Item = Arc<Policy>>) -> Self {
+        Self { is_permissive: true, ..Self::default() }.with_policies(policies)
     }
 
     /// The cluster that the policies apply to.
@@ -266,6 +266,19 @@ impl Engine {
         }
     }
 
+    fn with_policies(mut self, policies: impl IntoIterator<Item = Arc<Policy>>) -> Self {
+        for policy in policies {
+            self.apply_policy(policy);
+        }
+        self.compile();
+        self
+    }
+
+    /// The action of the rules that match if it is undecided whether they do.
+    fn in_doubt(&self) -> Action {
+        if self.is_permissive { Action::Accept } else { Action::Deny }
+    }
+
     /// Builds the tables of these directions, and updates everything that depends on them.
     fn rebuild(&mut self, directions: &[Direction]) {
         let mut has_node_peers = false;
@@ -273,7 +286,8 @@ impl Engine {
             let mut policies: Vec<&CompiledPolicy> = self.policies.values().collect();
             policies.retain(|policy| policy.source.rules(*direction).is_some());
             policies.sort_by_key(|policy| policy.source.precedence());
-            let (table, index) = rule_table::build(*direction, &policies, self.pod_selectors.len());
+            let (table, index) =
+                rule_table::build(*direction, &policies, self.pod_selectors.len(), self.in_doubt());
             self.snapshot.tables[direction_index(*direction)] = Arc::new(table);
             has_node_peers |= !index.nodes.is_empty();
             has_node_peers |=

@@ -159,7 +159,8 @@ impl Policy {
         let Some(rules) = self.rules(direction) else { return true };
         let endpoints = direction.subject_and_peer(&Endpoint::Unknown, peer);
         let query = Query::new(direction, endpoints, transport);
-        match rules.iter().find_map(|rule| rule.action_if(query.matches(self, rule))) {
+        match rules.iter().find_map(|rule| rule.action_if(query.matches(self, rule), Action::Deny))
+        {
             Some(Action::Accept | Action::Pass) => true,
             Some(Action::Deny) => false,
             None => !self.tier.isolates(),
@@ -169,25 +170,40 @@ impl Policy {
 
 /// The decision of one layer, whose `policies` all apply to the subject.
 fn decide_in_layer(policies: &[&Policy], query: &Query<'_>) -> ExplainedDecision {
-    let mut evaluated = 0;
-    for tier in tiers(policies) {
+    decide_from(0, policies, query)
+}
+
+/// The decision of the tiers from the policy with the index `evaluated` on.
+fn decide_from(mut evaluated: usize, policies: &[&Policy], query: &Query<'_>) -> ExplainedDecision {
+    for tier in tiers(&policies[evaluated..]) {
         evaluated += tier.len();
+        let mut later = None;
         let first_match = rules(tier, query.direction).find_map(|found @ (policy, _, rule)| {
-            Some(RuleId::applied(found, rule.action_if(query.matches(policy, rule))?))
+            let matches = query.matches(policy, rule);
+            if rule.may_pass(matches)
+                && later.get_or_insert_with(|| decide_from(evaluated, policies, query)).is_allowed
+            {
+                return None;
+            }
+            Some(RuleId::applied(found, rule.action_if(matches, Action::Deny)?))
         });
-        let reason = match first_match {
+        let denial = match first_match {
             Some(rule) => match rule.action {
                 Action::Accept => return ExplainedDecision::allowed(DecisionReason::Rule(rule)),
-                Action::Deny => DecisionReason::Rule(rule),
-                Action::Pass => continue,
+                Action::Deny => Some(DecisionReason::Rule(rule)),
+                Action::Pass => None,
             },
-            None if tier[0].tier.default_action == DefaultAction::Deny => isolated_by(tier),
-            None => continue,
+            None => (tier[0].tier.default_action == DefaultAction::Deny).then(|| isolated_by(tier)),
         };
-        let nearest_rule = nearest_rule::find(&policies[..evaluated], query);
-        return ExplainedDecision { is_allowed: false, reason, nearest_rule };
+        if let Some(reason) = denial {
+            let nearest_rule = nearest_rule::find(&policies[..evaluated], query);
+            return ExplainedDecision { is_allowed: false, reason, nearest_rule };
+        }
+        if let Some(decision) = later {
+            return decision;
+        }
     }
-    match denying_last(policies) {
+    match denying_last(policies).next() {
         Some(tier) => ExplainedDecision {
             is_allowed: false,
             reason: isolated_by(tier),
@@ -197,13 +213,13 @@ fn decide_in_layer(policies: &[&Policy], query: &Query<'_>) -> ExplainedDecision
     }
 }
 
-/// The first tier that denies what no tier decided.
-fn denying_last<'s, 'a>(policies: &'s [&'a Policy]) -> Option<&'s [&'a Policy]> {
-    tiers(policies).find(|tier| tier[0].tier.default_action == DefaultAction::DenyLast)
+/// The tiers that deny what no tier decided.
+fn denying_last<'s, 'a>(policies: &'s [&'a Policy]) -> impl Iterator<Item = &'s [&'a Policy]> {
+    tiers(policies).filter(|tier| tier[0].tier.default_action == DefaultAction::DenyLast)
 }
 
 /// Splits sorted policies into their tiers.
-fn tiers<'s, 'a>(policies: &'s [&'a Policy]) -> impl Iterator<Item = &'s [&'a Policy]> {
+fn tiers<'s, 'a>(policies: &'s [&'a Policy]) -> impl DoubleEndedIterator<Item = &'s [&'a Policy]> {
     policies.chunk_by(|policy, next| policy.tier == next.tier)
 }
 

@@ -30,7 +30,7 @@
 //!   unknown, only its denials are kept, and they apply to every pod; the crate that reads the
 //!   objects does this.
 //! - **Undecided conditions fail closed.** A rule that may match allows nothing, and denies if its
-//!   action is Deny or Pass. See [`condition`].
+//!   action is Deny. After such a Pass rule, both ways must allow. See [`condition`].
 //! - **Baseline is evaluated per direction.** It applies to a pod's egress if no NetworkPolicy
 //!   isolates the pod's egress, even if one isolates its ingress. This is how NetworkPolicy defines
 //!   isolation.
@@ -56,7 +56,6 @@ pub mod label;
 mod mesh;
 pub mod packet;
 pub mod peer;
-mod permissive;
 mod pod_set;
 pub mod policy;
 pub mod port;
@@ -95,5 +94,5 @@ pub use rule::{Action, Rule, RuleDetails, RuleEffect};
 pub use selector::{Operator, Requirement, Selector};
 pub use tier::{DefaultAction, Layer, Tier};
 pub use transport_set::TransportSet;
-pub use unproxied::{SIDECAR_PORTS, UnproxiedPorts};
+pub use unproxied::{ProxySettings, SIDECAR_PORTS};
 pub use written_as::WrittenAs;

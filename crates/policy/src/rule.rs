@@ -74,13 +74,20 @@ impl Rule {
         self.details.as_ref().is_some_and(|details| details.is_for_requests)
     }
 
-    /// The action of the rule if it matches to this degree: what is undecided fails closed.
-    pub(crate) fn action_if(&self, matches: Truth<'_>) -> Option<Action> {
-        match (matches, self.effective_action()?) {
-            (Truth::Yes, action) => Some(action),
-            (Truth::Maybe(_), Action::Deny | Action::Pass) => Some(Action::Deny),
-            (Truth::Maybe(_), Action::Accept) | (Truth::No, _) => None,
+    /// The action of the rule if it matches to this degree. An undecided rule can only have the action
+    /// `in_doubt`.
+    pub(crate) fn action_if(&self, matches: Truth<'_>, in_doubt: Action) -> Option<Action> {
+        let action = self.effective_action()?;
+        match matches {
+            Truth::Yes => Some(action),
+            Truth::Maybe(_) => [in_doubt, Action::Pass].contains(&action).then_some(in_doubt),
+            Truth::No => None,
         }
+    }
+
+    /// Whether it is an undecided Pass rule. That decides only if the later tiers would decide the same.
+    pub(crate) fn may_pass(&self, matches: Truth<'_>) -> bool {
+        matches!(matches, Truth::Maybe(_)) && self.effective_action() == Some(Action::Pass)
     }
 
     /// The effect of the rule if unknown fields fail closed.

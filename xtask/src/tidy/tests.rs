@@ -90,7 +90,7 @@ fn modules_are_named_after_what_they_contain() {
 /// Commands choose calls and show outcomes. What the engine is asked is decided in one place.
 #[test]
 fn only_the_evaluator_asks_the_engine() {
-    const QUESTIONS: [&str; 7] = [
+    const QUESTIONS: [&str; 8] = [
         "Engine::permissive(",
         ".between(direction",
         " Policies::new(",
@@ -98,6 +98,7 @@ fn only_the_evaluator_asks_the_engine() {
         "Engine::of_policies(",
         "reach.check(",
         ".transport_decisions(",
+        ".possible_transports(",
     ];
     let folders = [
         "agent",

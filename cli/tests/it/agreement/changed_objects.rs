@@ -118,19 +118,34 @@ fn a_template_starts_a_pod_beside_the_running_ones(
     assert_eq!(output["verdict"], verdict);
 }
 
-#[test]
-#[ignore = "needs kubectl; `make test-all` runs it"]
-fn a_kustomization_starts_new_pods_too() {
+#[rstest]
+#[case("kubectl", "-k", "kustomization.yaml", "resources: [templates/web.yaml]")]
+#[case(
+    "helm",
+    "--release app --chart",
+    "Chart.yaml",
+    "{apiVersion: v2, name: app, version: 1.0.0}"
+)]
+#[ignore = "needs kubectl and Helm; `make test-all` runs it"]
+fn rendered_objects_start_new_pods_too(
+    #[case] program: &str,
+    #[case] flag: &str,
+    #[case] file: &str,
+    #[case] content: &str,
+) {
     let case = case(
         "control-allowed",
         |objects| objects,
         "{from: [{podSelector: {matchLabels: {app: web}}}]}",
     );
-    case.environment.write("app/web.yaml", object(&case, CLIENT).replace("app: web", "app: front"));
-    case.environment.write("app/kustomization.yaml", "resources: [web.yaml]");
-    let words = "check --from shop/sts/web --to shop/svc/api:80 --cluster-state objects.yaml -f policy.yaml -k app";
+    case.environment
+        .write("app/templates/web.yaml", object(&case, CLIENT).replace("app: web", "app: front"));
+    case.environment.write(&format!("app/{file}"), content);
+    let words = format!(
+        "check --from shop/sts/web --to shop/svc/api:80 --cluster-state objects.yaml -f policy.yaml {flag} app"
+    );
     let mut command = case.environment.command(&words.split(' ').collect::<Vec<_>>());
-    command.env("PATH", netenf_testkit::binary::peer_program("kubectl").with_file_name(""));
+    command.env("PATH", netenf_testkit::binary::peer_program(program).with_file_name(""));
     let run = case.environment.run_command(&mut command, b"");
     assert!(run.code == 1 && run.stdout.contains("web-new-statefulset"), "{run}");
 }

@@ -100,6 +100,9 @@ fn the_firewall_of_a_node_decides_in_all_commands(
     }).to_string());
     case.add_monitored_policy();
     assert_eq!([case.check(), case.map(""), case.explain().unwrap()], [right; 3]);
+    let explained = &case.json("explain shop/sts/web")["items"][0]["egress"];
+    assert!(explained["rules"].to_string().contains("nodes"), "{explained}");
+    assert_eq!(explained["default"] == "deny", has_settings);
     if has_settings {
         assert_eq!(case.preflight("api"), right);
     }
@@ -121,6 +124,7 @@ fn the_firewall_of_a_node_decides_in_all_commands(
 #[case::may_allow("Allow?", "unknown")]
 #[case::may_deny("Deny? Allow", "unknown")]
 #[case::may_pass("Pass? Deny", "unknown")]
+#[case::allowed_on_both_ways("Pass? Allow", "works")]
 #[case::allowed_anyway("Allow? Allow", "works")]
 #[case::denied_anyway("Deny?", "fails")]
 #[case::denied_before("Deny Allow?", "fails")]
@@ -352,4 +356,78 @@ fn a_drop_is_unexplained_unless_the_firewall_of_a_node_may_deny_it(
         .environment
         .run("learn --input-file flows.jsonl --dir learned --cluster-state objects.yaml");
     assert_eq!(run.stderr.contains("denied, and the policies allow"), warns, "{run}");
+}
+
+/// The block may contain the client, which has no pod.
+#[rstest]
+#[case("Allow", "{}", "works")]
+#[case("Allow", "", "unknown")]
+#[case("Deny", "{}", "unknown")]
+#[case("Deny", "", "fails")]
+fn an_undecided_pass_is_unknown_only_if_the_two_ways_differ(
+    #[case] otherwise: &str,
+    #[case] later: &str,
+    #[case] right: &str,
+) {
+    let case = case("control-allowed", without_client_pod, later);
+    case.add_object(
+        "{apiVersion: projectcalico.org/v3, kind: Tier, metadata: {name: first}, spec: {order: 1}}",
+    );
+    case.add_object(&json!({
+        "apiVersion": "projectcalico.org/v3", "kind": "NetworkPolicy", "metadata": {"name": "first.api", "namespace": "shop"},
+        "spec": {"tier": "first", "selector": "app == 'api'", "ingress": [{"action": "Pass", "source": {"nets": ["10.244.1.0/24"]}}, {"action": otherwise}]},
+    }).to_string());
+    assert_eq!([case.check(), case.map(""), case.explain().unwrap()], [right; 3]);
+    let run = case.environment.run("check --from shop/sts/web --to shop/svc/api:80 -f policy.yaml --cluster-state objects.yaml");
+    assert_eq!(run.stdout.contains("ingress  may deny"), right == "unknown", "{run}");
+}
+
+#[rstest]
+#[case("::/0", "works")]
+#[case("fd00::/8", "unknown")]
+fn two_blocks_together_contain_a_dual_stack_pod(#[case] block: &str, #[case] right: &str) {
+    let rule =
+        format!("{{from: [{{ipBlock: {{cidr: 0.0.0.0/0}}}}, {{ipBlock: {{cidr: '{block}'}}}}]}}");
+    let case = case("control-allowed", without_client_pod, &rule);
+    case.replace(
+        "objects.yaml",
+        "podIP: 10.244.2.10",
+        "podIPs: [{ip: 10.244.2.10}, {ip: 'fd02::10'}]",
+    );
+    case.replace("objects.yaml", "10.96.0.20", "10.96.0.20, clusterIPs: [10.96.0.20, 'fd03::20']");
+    assert_eq!([case.check(), case.map(""), case.explain().unwrap()], [right; 3]);
+}
+
+#[rstest]
+#[case("fd03::20", "0.0.0.0/0", "fails")]
+#[case("fd03::20", "::/0", "works")]
+#[case("10.96.0.20", "0.0.0.0/0", "works")]
+fn a_client_without_pods_uses_the_family_of_the_service(
+    #[case] service: &str,
+    #[case] block: &str,
+    #[case] right: &str,
+    #[values(false, true)] is_calico_rule: bool,
+) {
+    let case = case(
+        "control-allowed",
+        without_client_pod,
+        &json!({"from": [{"ipBlock": {"cidr": block}}]}).to_string(),
+    );
+    case.replace("objects.yaml", "10.96.0.20", &format!("'{service}'"));
+    case.replace(
+        "objects.yaml",
+        "podIP: 10.244.2.10",
+        "podIPs: [{ip: 10.244.2.10}, {ip: 'fd02::10'}]",
+    );
+    if is_calico_rule {
+        case.environment.write("policy.yaml", json!({
+            "apiVersion": "projectcalico.org/v3", "kind": "NetworkPolicy", "metadata": {"name": "api", "namespace": "shop"},
+            "spec": {"selector": "app == 'api'", "ingress": [{"action": "Allow", "source": {"nets": [block]}}]},
+        }).to_string());
+    }
+    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [right; 4]);
+}
+
+fn without_client_pod(objects: impl AsRef<str>) -> String {
+    objects.as_ref().split_inclusive('\n').filter(|line| !line.contains("name: web-0")).collect()
 }

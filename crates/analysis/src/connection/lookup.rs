@@ -88,7 +88,7 @@ pub fn refusal(
     refusals.find_map(|(verdict, reason)| (verdict == Verdict::Denied).then_some(reason))
 }
 
-/// Whether all clients can resolve the host `names` of a server.
+/// Whether all clients can reach the DNS server, and resolve the host `names` of a server.
 pub fn verdict(
     index: &Index,
     reach: &Reachability,
@@ -96,8 +96,18 @@ pub fn verdict(
     names: &[String],
 ) -> Verdict {
     // A shorter name may be that of a Service, so only the way to the DNS server counts for it.
-    let names = names.iter().map(|name| if name.split('.').count() > 2 { name } else { "" });
-    let verdicts = names.map(|name| evaluate(index, reach, clients, name).verdict);
+    let full_names = names.iter().filter(|name| name.split('.').count() > 2);
+    let dns = Dns::new(index, reach, index.dns());
+    let verdicts = clients.iter().filter(|client| client.as_pod().is_some()).flat_map(|pod| {
+        match dns.evaluate(&reach.prepare(pod.clone())) {
+            DnsVerdict::Denied(..) => vec![Verdict::Denied],
+            DnsVerdict::Unknown(_) => vec![Verdict::Unknown],
+            DnsVerdict::Allowed => full_names
+                .clone()
+                .filter_map(|name| Some(refusal_by_proxy(index, reach, pod, name)?.0))
+                .collect(),
+        }
+    });
     let strictest =
         verdicts.min_by_key(|verdict| (*verdict != Verdict::Denied, *verdict == Verdict::Allowed));
     strictest.unwrap_or(Verdict::Allowed)

@@ -7,7 +7,7 @@ use netenf_policy::{Direction, Endpoint};
 
 use super::node_firewall::{NodeFirewalls, to_verdict};
 use super::{Call, Via, doubt_about};
-use crate::monitor::{Comparison, EdgeVerdict, Monitor};
+use crate::monitor::{Comparison, EdgeVerdict, EndpointCache, Monitor};
 
 /// The verdict of all policies on each of `edges`.
 pub fn verdicts<'a>(
@@ -36,8 +36,9 @@ pub fn compare_with_source(
     monitor: &Monitor,
     index: &Index,
     learned: &LearningResult,
+    cache: &mut EndpointCache,
 ) -> Comparison {
-    let mut comparison = monitor.compare_with_source(index, learned);
+    let mut comparison = monitor.compare_with_source(index, learned, cache);
     comparison.only_reported.retain(|edge| denial_by_nodes(monitor, index, edge).is_none());
     comparison
 }

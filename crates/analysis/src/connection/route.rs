@@ -6,13 +6,15 @@ use std::net::IpAddr;
 
 use netenf_learn::mesh::Tunnel;
 use netenf_objects::{Index, Plugin};
-use netenf_policy::{DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Protocol, Transport, Waypoint};
+use netenf_policy::{
+    DEFAULT_TRUST_DOMAIN, Direction, Endpoint, PodEndpoint, Protocol, Transport, Waypoint,
+};
 
 use super::node_firewall::NodeFirewalls;
 use super::unknown_address::Name;
 use super::{Call, Hop, Route, Via, is_api_server};
-use crate::hop::unproxied::{as_client, called_ports, has_outbound_ports, skips_any};
-use crate::hop::{Detour, LINKERD_OPAQUE_PORTS, Ports, Proxy, with_family};
+use crate::hop::unproxied::{Target, as_client, may_skip_proxy};
+use crate::hop::{Detour, Ports, Proxy, opaque_ports, with_family};
 use crate::reachability::waypoint::{at, behind, pods_of};
 
 const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
@@ -37,41 +39,71 @@ impl<'a> Route<'a> {
         let trust_domain = trust_domain.unwrap_or(DEFAULT_TRUST_DOMAIN);
         let router = Router { index, call, plugin, trust_domain };
         let mut route = Self { firewalls: NodeFirewalls::of(index, call), ..Self::default() };
-        let called = router.called_ports();
-        let skips_proxy =
-            call.clients.iter().any(|client| skips_any(client, Direction::Egress, &called));
-        let own_port = [Transport::Port(call.transport.0, call.transport.1)];
-        let server_groups = by_proxy(call.servers, Direction::Ingress, &own_port);
-        for clients in &by_proxy(call.clients, Direction::Egress, &called) {
-            for servers in &server_groups {
-                let mut direct = router.direct(clients, servers);
-                if skips_proxy && clients.0 == Proxy::None && servers.0 != Proxy::None {
-                    direct.ports.detour.get_or_insert(Detour::Unproxied);
-                }
-                if let Some(waypoint) = router.waypoint(clients, servers) {
-                    route.paths.push(router.through(&waypoint, direct, servers.0));
-                    route.waypoint = Some(waypoint);
-                } else {
-                    let hairpin = router.hairpin(&direct, clients.0);
-                    let service = router.split_at_service(&mut direct, clients.0);
-                    route.paths.push(service.into_iter().chain([direct]).chain(hairpin).collect());
-                }
-            }
+        for (servers, targets) in router.by_target() {
+            router.add_paths(&mut route, servers, &targets);
         }
         route
     }
 }
 
 impl<'a> Router<'a> {
-    /// The ports that the clients may have called; none if that does not matter.
-    fn called_ports(&self) -> Vec<Transport> {
-        let Call { clients, servers, transport, via } = self.call;
+    fn add_paths(&self, route: &mut Route<'a>, servers: Cow<'a, [Endpoint]>, targets: &[Target]) {
+        let Call { clients, transport: (protocol, port), .. } = self.call;
+        let skips = |client: &Endpoint| targets.iter().any(|target| target.skips_proxy_of(client));
+        let skips_proxy = clients.iter().any(skips);
+        let server_groups = by_proxy(servers, Direction::Ingress, |server| {
+            server.skips_proxy(Direction::Ingress, Transport::Port(protocol, port))
+        });
+        for clients in &by_proxy(clients.into(), Direction::Egress, skips) {
+            for servers in &server_groups {
+                let mut direct = self.direct(clients, servers);
+                if skips_proxy && clients.0 == Proxy::None && servers.0 != Proxy::None {
+                    direct.ports.detour.get_or_insert(Detour::Unproxied);
+                }
+                if let Some(waypoint) = self.waypoint(clients, servers) {
+                    route.paths.push(self.through(&waypoint, direct, servers.0));
+                    route.waypoint = Some(waypoint);
+                } else {
+                    let hairpin = self.hairpin(&direct, clients.0);
+                    let service = self.split_at_service(&mut direct, clients.0);
+                    route.paths.push(service.into_iter().chain([direct]).chain(hairpin).collect());
+                }
+            }
+        }
+    }
+
+    /// The servers, in groups toward which the same clients skip their proxies.
+    fn by_target(&self) -> Vec<(Cow<'a, [Endpoint]>, Vec<Target>)> {
+        let Call { clients, servers, .. } = self.call;
+        if !clients.iter().any(Endpoint::has_unproxied_addresses) {
+            return vec![(servers.into(), self.targets(servers))];
+        }
+        let mut groups: BTreeMap<Vec<bool>, Vec<Endpoint>> = BTreeMap::new();
+        for server in servers {
+            let targets = self.targets(std::slice::from_ref(server));
+            let skipping = clients
+                .iter()
+                .map(|client| targets.iter().any(|target| target.skips_proxy_of(client)));
+            groups.entry(skipping.collect()).or_default().push(server.clone());
+        }
+        let with_targets = |servers: Vec<Endpoint>| {
+            let targets = self.targets(&servers[..1]);
+            (servers.into(), targets)
+        };
+        groups.into_values().map(with_targets).collect()
+    }
+
+    /// What the clients may have called; nothing if that does not matter.
+    fn targets(&self, servers: &[Endpoint]) -> Vec<Target> {
+        let Call { clients, transport, via, .. } = self.call;
         match via {
-            _ if !clients.iter().any(has_outbound_ports) => Vec::new(),
-            Via::Address => vec![Transport::Port(transport.0, transport.1)],
-            Via::Service { port, .. } => vec![Transport::Port(transport.0, *port)],
+            _ if !clients.iter().any(may_skip_proxy) => Vec::new(),
+            Via::Address => vec![Target::direct(servers, transport)],
+            Via::Service { name, port } => {
+                vec![Target::service(self.index, servers, name, (transport.0, *port))]
+            }
             Via::Recording | Via::MeshRecording => {
-                called_ports(self.index, servers.first(), transport)
+                Target::leading_to(self.index, servers, transport)
             }
         }
     }
@@ -80,8 +112,11 @@ impl<'a> Router<'a> {
         let (protocol, port) = self.call.transport;
         let plain = Ports::from(self.call.transport);
         let mut hop = Hop::new(clients.clone(), servers.clone(), plain.clone());
-        if let Some(servers) = self.in_family_of_service(servers) {
-            hop.servers = servers.into();
+        if let Some(is_family) = self.family_of_service(servers) {
+            let narrow = |ends: &[Endpoint]| {
+                ends.iter().filter_map(|end| with_family(end, is_family)).collect()
+            };
+            (hop.clients, hop.servers) = (narrow(clients), narrow(servers));
         }
         let is_from_node = clients.iter().any(|client| matches!(client, Endpoint::Node { .. }));
         if is_from_node
@@ -98,7 +133,9 @@ impl<'a> Router<'a> {
             (Via::Recording, _) | (Via::Address | Via::MeshRecording, None) => {}
             (Via::Address | Via::MeshRecording | Via::Service { .. }, Some(tunnel)) => {
                 hop.ports = plain.on_network(Some(tunnel.port()), Some(Detour::Tunnel(tunnel)));
-                if tunnel == Tunnel::Linkerd && !LINKERD_OPAQUE_PORTS.contains(&port) {
+                let is_opaque =
+                    |server| opaque_ports(server).contains(Transport::Port(protocol, port));
+                if tunnel == Tunnel::Linkerd && !servers.iter().all(is_opaque) {
                     hop.alternative = Some((plain, LINKERD_DOUBT));
                 }
             }
@@ -138,14 +175,25 @@ impl<'a> Router<'a> {
         Some(Hop::new(direct.clients.clone(), vec![service], ports))
     }
 
-    /// Dual-stack servers as a Service with one address family reaches them.
-    fn in_family_of_service(&self, servers: &[Endpoint]) -> Option<Vec<Endpoint>> {
+    /// The test for the only address family of the called Service, if an end may be dual-stack.
+    fn family_of_service(&self, servers: &[Endpoint]) -> Option<fn(&IpAddr) -> bool> {
         let Via::Service { name, .. } = self.call.via else { return None };
-        let pod =
-            servers.iter().filter_map(Endpoint::as_pod).find(|pod| pod.addresses.len() > 1)?;
+        let may_have_ipv6 = |pod: &PodEndpoint| {
+            pod.traits
+                .possible_networks
+                .iter()
+                .flat_map(|networks| &**networks)
+                .any(|network| network.addr().is_ipv6())
+        };
+        self.call
+            .clients
+            .iter()
+            .chain(servers)
+            .filter_map(Endpoint::as_pod)
+            .find(|pod| pod.addresses.len() > 1 || may_have_ipv6(pod))?;
+        let pod = servers.iter().find_map(Endpoint::as_pod)?;
         let [address] = self.index.service_addresses(&pod.namespace, name)[..] else { return None };
-        let is_family = if address.is_ipv4() { IpAddr::is_ipv4 } else { IpAddr::is_ipv6 };
-        Some(servers.iter().filter_map(|server| with_family(server, is_family)).collect())
+        Some(if address.is_ipv4() { IpAddr::is_ipv4 } else { IpAddr::is_ipv6 })
     }
 
     /// The hop of the clients that a Service may send to themselves. Without their names, they are
@@ -239,26 +287,25 @@ fn unnamed(mut endpoint: Endpoint) -> Endpoint {
     endpoint
 }
 
-/// Groups clients by the proxy for the port that they call, or servers by that for their own.
-fn by_proxy<'a>(
-    endpoints: &'a [Endpoint],
+/// Groups clients or servers by the proxy that a call passes.
+fn by_proxy(
+    endpoints: Cow<'_, [Endpoint]>,
     direction: Direction,
-    ports: &[Transport],
-) -> Vec<Group<'a>> {
-    let proxy_of = |endpoint: &Endpoint| {
-        if skips_any(endpoint, direction, ports) { Proxy::None } else { Proxy::of(endpoint) }
-    };
+    skips: impl Fn(&Endpoint) -> bool,
+) -> Vec<Group<'_>> {
+    let proxy_of =
+        |endpoint: &Endpoint| if skips(endpoint) { Proxy::None } else { Proxy::of(endpoint) };
     let Some(proxy) = endpoints.first().map(proxy_of) else { return Vec::new() };
     if endpoints
         .iter()
-        .all(|endpoint| proxy_of(endpoint) == proxy && endpoint.unproxied().is_none())
+        .all(|endpoint| proxy_of(endpoint) == proxy && endpoint.proxy_settings().is_none())
     {
-        return vec![(proxy, endpoints.into())];
+        return vec![(proxy, endpoints)];
     }
     let mut groups: BTreeMap<Proxy, Vec<Endpoint>> = BTreeMap::new();
-    for endpoint in endpoints {
+    for endpoint in &*endpoints {
         let seen = match direction {
-            Direction::Egress => as_client(endpoint.clone(), skips_any(endpoint, direction, ports)),
+            Direction::Egress => as_client(endpoint.clone(), skips(endpoint)),
             Direction::Ingress => endpoint.clone(),
         };
         groups.entry(proxy_of(endpoint)).or_default().push(seen);

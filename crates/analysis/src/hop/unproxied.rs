@@ -1,47 +1,108 @@
-//! Whether a call skips the proxy of its client. That depends on the port that the client calls, which
-//! a Service may change.
+//! Whether a call skips the proxy of its client. That depends on the address and the port that the
+//! client calls, which a Service may change.
 
+use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Protocol, Rule, Transport, TransportSet};
 
-/// Whether the pod excludes any outbound port from its proxy.
-pub(crate) fn has_outbound_ports(client: &Endpoint) -> bool {
-    client.unproxied().is_some_and(|ports| !ports.outbound.is_empty())
+/// What a client calls.
+#[derive(Debug)]
+pub(crate) struct Target {
+    /// Empty if they are not known.
+    addresses: Vec<IpAddr>,
+    transport: Transport,
 }
 
-/// The ports that clients call to reach a port of `server`: those of its Services, or else that one.
-pub(crate) fn called_ports(
-    index: &Index,
-    server: Option<&Endpoint>,
-    (protocol, port): (Protocol, u16),
-) -> Vec<Transport> {
-    let services =
-        server.and_then(Endpoint::as_pod).map(|pod| index.services_to(pod, (protocol, port)));
-    let ports: Vec<_> = services
-        .into_iter()
-        .flatten()
-        .map(|(_, called)| Transport::Port(protocol, called))
-        .collect();
-    if ports.is_empty() { vec![Transport::Port(protocol, port)] } else { ports }
+impl Target {
+    /// The servers' own addresses.
+    pub(crate) fn direct(servers: &[Endpoint], (protocol, port): (Protocol, u16)) -> Self {
+        Self {
+            addresses: servers.iter().flat_map(Endpoint::addresses).copied().collect(),
+            transport: Transport::Port(protocol, port),
+        }
+    }
+
+    /// A port of the Service with this name in the namespace of `servers`.
+    pub(crate) fn service(
+        index: &Index,
+        servers: &[Endpoint],
+        name: &str,
+        (protocol, port): (Protocol, u16),
+    ) -> Self {
+        let pod = servers.iter().find_map(Endpoint::as_pod);
+        // The name of a headless Service resolves to the addresses of its pods.
+        let service = pod.and_then(|pod| index.as_service(pod, name)).map(Endpoint::Pod);
+        Self::direct(service.as_ref().map_or(servers, std::slice::from_ref), (protocol, port))
+    }
+
+    /// What clients call to reach a port of `servers`: their Services, or else they themselves.
+    pub(crate) fn leading_to(
+        index: &Index,
+        servers: &[Endpoint],
+        transport: (Protocol, u16),
+    ) -> Vec<Self> {
+        let pod = servers.first().and_then(Endpoint::as_pod);
+        let services = pod.into_iter().flat_map(|pod| index.services_to(pod, transport));
+        let targets: Vec<_> = services
+            .map(|(name, port)| Self::service(index, servers, name, (transport.0, port)))
+            .collect();
+        if targets.is_empty() { vec![Self::direct(servers, transport)] } else { targets }
+    }
+
+    /// Whether the targets have only IPv4 addresses, or only IPv6 addresses; `None` for both or none.
+    pub(crate) fn is_ipv4(targets: &[Self]) -> Option<bool> {
+        let mut families = targets.iter().flat_map(|target| &target.addresses).map(IpAddr::is_ipv4);
+        families.next().filter(|first| families.all(|family| family == *first))
+    }
+
+    /// Whether the client calls one of its addresses without its proxy.
+    pub(crate) fn skips_proxy_of(&self, client: &Endpoint) -> bool {
+        outbound_ports(client, self.addresses.iter())
+            .iter()
+            .any(|ports| ports.contains(self.transport))
+    }
 }
 
-pub(crate) fn skips_any(pod: &Endpoint, direction: Direction, ports: &[Transport]) -> bool {
-    ports.iter().any(|port| pod.skips_proxy(direction, *port))
+/// Whether any call of the pod skips its proxy.
+pub(crate) fn may_skip_proxy(client: &Endpoint) -> bool {
+    client.has_unproxied_addresses()
+        || client.proxy_settings().is_some_and(|proxy| !proxy.outbound.is_empty())
+}
+
+/// The different sets of ports that skip the client's proxy, for those `addresses` that it can call.
+pub(crate) fn outbound_ports<'a>(
+    client: &Endpoint,
+    addresses: impl Iterator<Item = &'a IpAddr>,
+) -> BTreeSet<TransportSet> {
+    let Some(proxy) = client.proxy_settings() else { return [TransportSet::default()].into() };
+    let own = client.addresses();
+    let reachable = addresses.filter(|address| {
+        own.is_empty() || own.iter().any(|source| source.is_ipv4() == address.is_ipv4())
+    });
+    let sets: BTreeSet<_> = reachable.map(|address| proxy.outbound_to(Some(*address))).collect();
+    if sets.is_empty() { [proxy.outbound_to(None)].into() } else { sets }
+}
+
+/// The client for which exactly these ports skip the proxy, whatever the address is.
+pub(crate) fn with_outbound_ports(mut client: Endpoint, ports: TransportSet) -> Endpoint {
+    if let Endpoint::Pod(pod) = &mut client
+        && let Some(proxy) = pod.traits.proxy_settings.as_mut().map(Arc::make_mut)
+    {
+        (proxy.outbound, proxy.excluded_networks, proxy.included) = (ports, Vec::new(), None);
+    }
+    client
 }
 
 /// The client of one call, for which the server's port no longer decides whether it skips its proxy.
-pub(crate) fn as_client(mut client: Endpoint, skips_proxy: bool) -> Endpoint {
+pub(crate) fn as_client(client: Endpoint, skips_proxy: bool) -> Endpoint {
     if skips_proxy {
-        return client.without_proxy();
+        client.without_proxy()
+    } else {
+        with_outbound_ports(client, TransportSet::default())
     }
-    if let Endpoint::Pod(pod) = &mut client
-        && let Some(ports) = &mut pod.traits.unproxied
-    {
-        Arc::make_mut(ports).outbound = TransportSet::default();
-    }
-    client
 }
 
 /// Whether each TCP port of a rule skips the proxy of its server, or those of all clients.
@@ -52,14 +113,14 @@ pub(crate) fn needs_no_tunnel(
 ) -> bool {
     let is_direct = |server: &Endpoint, port| {
         let is_skipped =
-            |called| clients.iter().all(|client| client.skips_proxy(Direction::Egress, called));
+            |target: &Target| clients.iter().all(|client| target.skips_proxy_of(client));
         server.skips_proxy(Direction::Ingress, Transport::Port(Protocol::Tcp, port))
             || (!clients.is_empty()
-                && called_ports(index, Some(server), (Protocol::Tcp, port))
-                    .into_iter()
+                && Target::leading_to(index, std::slice::from_ref(server), (Protocol::Tcp, port))
+                    .iter()
                     .all(is_skipped))
     };
-    clients.first().into_iter().chain(servers.first()).any(|pod| pod.unproxied().is_some())
+    clients.first().into_iter().chain(servers.first()).any(|pod| pod.proxy_settings().is_some())
         && servers.iter().all(|server| {
             let ports = rule.transports(server.named_ports());
             ports.ports(Protocol::Tcp).cloned().flatten().all(|port| is_direct(server, port))

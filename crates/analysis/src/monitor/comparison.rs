@@ -9,7 +9,7 @@ use netenf_policy::{DecisionReason, Direction, RuleId};
 use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
-use super::{Monitor, attempted, denial_by_others};
+use super::{EndpointCache, Monitor, attempted, denial_by_others};
 
 /// The result of the comparison.
 #[derive(Debug, Default)]
@@ -41,12 +41,13 @@ impl Monitor {
         &self,
         index: &Index,
         learned: &LearningResult,
+        cache: &mut EndpointCache,
     ) -> Comparison {
         let mut comparison = Comparison::default();
         if index.plugin_policies().is_empty() {
             return comparison;
         }
-        let mut evaluator = TrafficEvaluator::new(self, index);
+        let mut evaluator = TrafficEvaluator::resume(self, index, cache);
         let is_of_others = |reason: &DecisionReason| match reason {
             DecisionReason::Isolated(policies) => policies
                 .iter()
@@ -60,10 +61,10 @@ impl Monitor {
                 Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
                     let by = DenyingPolicy::new(direction, reason);
                     // The violation of a protecting policy names the same rule.
-                    let is_listed = evaluator
-                        .violations_of(index, denial)
-                        .iter()
-                        .any(|denied| denied.mode == Mode::Protect && denied.rule.is_some());
+                    let is_listed = evaluator.violations_of(index, denial).iter().any(|denied| {
+                        denied.mode == Mode::Protect
+                            && (denied.rule.is_some() || denied.isolated_by.is_some())
+                    });
                     let by = by.filter(|_| !is_listed && !evaluator.is_doubtful(&edge));
                     comparison.attributed.extend(by.and_then(|by| attribute(denial, &by)));
                 }
@@ -78,6 +79,7 @@ impl Monitor {
                 comparison.only_evaluated.push(edge.clone());
             }
         }
+        evaluator.finish(cache);
         comparison
     }
 

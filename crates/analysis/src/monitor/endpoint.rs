@@ -10,15 +10,14 @@ use netenf_objects::index::Index;
 use netenf_policy::address_range::private_blocks;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{
-    AddressRange, Direction, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode,
-    PodEndpoint,
+    AddressRange, Endpoint, ExtendedTarget, ForeignEndpoint, Labels, MeshMode, PodEndpoint,
 };
 use netenf_proposals::backend::extended;
 use netenf_proposals::render;
 
 use super::compiled::CompiledPolicies;
 use crate::hop::tunnelled_clients;
-use crate::hop::unproxied::{called_ports, skips_any};
+use crate::hop::unproxied::Target;
 
 /// Resolves recorded endpoints by the cluster's objects.
 ///
@@ -58,13 +57,12 @@ impl<'a> EndpointResolver<'a> {
         Some(ObservedEdge { destination, port: service.port(), ..edge.clone() })
     }
 
-    /// Whether each of `clients` makes the call of an edge without its proxy.
-    pub(super) fn skip_proxy(&self, clients: &[Endpoint], edge: &ObservedEdge) -> bool {
+    /// What the client of an edge may have called.
+    pub(super) fn targets(&self, edge: &ObservedEdge) -> Vec<Target> {
         let running =
             edge.destination.peer.workload().and_then(|server| self.index.endpoints_of(&server));
         let servers = running.unwrap_or_else(|| self.resolve(&edge.destination).0);
-        let called = called_ports(self.index, servers.first(), (edge.protocol, edge.port));
-        clients.iter().all(|client| skips_any(client, Direction::Egress, &called))
+        Target::leading_to(self.index, &servers, (edge.protocol, edge.port))
     }
 
     /// The pod with the recorded labels and identity, if the endpoint was recorded as a pod.

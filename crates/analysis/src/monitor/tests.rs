@@ -255,6 +255,7 @@ fn denied_once(port: u16) -> DeniedTraffic {
         edge: edge(pod("web"), pod("db"), port),
         mode: Mode::Monitor,
         rule: None,
+        isolated_by: None,
         allowed_by: Vec::new(),
     }
 }

@@ -17,7 +17,7 @@ use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::index::Index;
 use netenf_policy::dns::{Answer, CacheSettings, DnsClient, Record, RecordData};
 use netenf_policy::{
-    CompiledEndpoint, Decision, DecisionReason, Direction, DomainCache, Endpoint,
+    CompiledEndpoint, Decision, DecisionReason, DefaultAction, Direction, DomainCache, Endpoint,
     ExplainedDecision, Layer, Locality, NamedPort, PairRules, Policy, PolicyObject, Protocol,
     RuleId, Transport,
 };
@@ -25,7 +25,7 @@ use netenf_proposals::render;
 
 use super::endpoint::EndpointResolver;
 use super::{DeniedTraffic, Monitor};
-use crate::hop::unproxied::{as_client, has_outbound_ports};
+use crate::hop::unproxied::{Target, as_client, may_skip_proxy};
 
 mod reported;
 mod verdict;
@@ -33,15 +33,26 @@ mod verdict;
 pub use reported::DenialCause;
 pub use verdict::{EdgeVerdict, SideVerdict};
 
+/// The most entries that an [`EndpointCache`] keeps between two parts. Each has about a kilobyte.
+const KEPT_ENTRIES: usize = 16_384;
+
 /// Evaluates one batch of recorded traffic.
 pub(super) struct TrafficEvaluator<'a> {
     monitor: &'a Monitor,
     resolver: EndpointResolver<'a>,
-    /// Cache: each recorded endpoint is compiled once.
+    cache: EndpointCache,
+}
+
+/// The recorded endpoints that were resolved and compiled, so that the parts of one batch share that
+/// work. It is only valid for one state of a [`Monitor`], and does not follow changes of pods.
+#[derive(Debug, Default)]
+pub struct EndpointCache {
     candidates: HashMap<Arc<ObservedEndpoint>, Rc<Candidates>>,
+    targets: HashMap<(Arc<ObservedEndpoint>, Protocol, u16), Vec<Target>>,
 }
 
 /// All endpoints that a recorded one may have been.
+#[derive(Debug)]
 struct Candidates {
     /// Never empty.
     endpoints: Vec<CompiledEndpoint>,
@@ -49,13 +60,15 @@ struct Candidates {
     are_pods: bool,
     /// How many of the first ones have an IPv4 address or none.
     ipv4_count: usize,
+    /// Whether they are pods with IPv4 addresses, and whether they are pods with IPv6 addresses.
+    families: [bool; 2],
     /// What a mesh sees of a client that has an identity and was not recorded as a pod.
     mesh_client: Option<CompiledEndpoint>,
     /// Whether the endpoints are the pods of that identity, of which the network sees only the tunnel.
     is_tunnelled: bool,
     /// Whether it is a pod whose address is not known, and that IP blocks may match.
     lacks_address: bool,
-    /// Set if all exclude outbound ports from their proxies: they, and their rules on those ports.
+    /// Set if all exclude calls from their proxies: they, and their rules for those calls.
     unproxied: Option<(Vec<Endpoint>, Rc<Self>)>,
 }
 
@@ -68,7 +81,12 @@ struct CompiledEdge<'a> {
     named_ports: Vec<NamedPort>,
     /// Whether the client makes the call without its proxy.
     skips_proxy: bool,
+    /// The family that a dual-stack end used, if the other end or the Services show it.
+    is_ipv4: Option<bool>,
 }
+
+/// The rule of another tier that denies, or the policy by which an earlier tier isolates.
+type OtherTier = (Option<RuleId>, Option<Arc<Policy>>);
 
 /// The decision of one layer about one side of an edge.
 #[derive(Clone, Copy)]
@@ -82,7 +100,23 @@ impl<'a> TrafficEvaluator<'a> {
         Self {
             monitor,
             resolver: EndpointResolver::new(index, &monitor.compiled),
-            candidates: HashMap::default(),
+            cache: EndpointCache::default(),
+        }
+    }
+
+    /// An evaluator that takes the entries of `cache` until [`Self::finish`].
+    pub(super) fn resume(
+        monitor: &'a Monitor,
+        index: &'a Index,
+        cache: &mut EndpointCache,
+    ) -> Self {
+        Self { cache: std::mem::take(cache), ..Self::new(monitor, index) }
+    }
+
+    /// Leaves the entries in `cache` for the next part, unless there are too many.
+    pub(super) fn finish(self, cache: &mut EndpointCache) {
+        if self.cache.candidates.len() + self.cache.targets.len() <= KEPT_ENTRIES {
+            *cache = self.cache;
         }
     }
 
@@ -93,19 +127,19 @@ impl<'a> TrafficEvaluator<'a> {
     pub(super) fn denied(&mut self, edge: &ObservedEdge) -> Vec<DeniedTraffic> {
         let to_service = self.resolver.to_api_service(edge);
         let edge = to_service.as_ref().unwrap_or(edge);
-        let compiled = self.compile(edge);
+        let compiled = self.compile_as_checked(edge);
         let mut found = Vec::new();
         for layer in Layer::ALL {
             for direction in Direction::BOTH {
-                for (position, rule) in compiled.violated(layer, direction) {
+                for (position, (rule, isolated_by)) in compiled.violated(layer, direction) {
                     let policy = &self.monitor.policies()[position];
                     let denied = policy.denied_traffic(render::direction(direction), edge);
-                    if rule.is_some() || !policy.allows_network(&denied) {
+                    if rule.is_some() || isolated_by.is_some() || !policy.allows_network(&denied) {
                         let allowed_by = match policy.mode {
                             Mode::Protect => compiled.allowing(layer, direction),
                             Mode::Monitor => Vec::new(),
                         };
-                        found.push(DeniedTraffic { rule, allowed_by, ..denied });
+                        found.push(DeniedTraffic { rule, isolated_by, allowed_by, ..denied });
                     }
                 }
             }
@@ -156,7 +190,11 @@ impl<'a> TrafficEvaluator<'a> {
 
     fn compile(&mut self, edge: &ObservedEdge) -> CompiledEdge<'a> {
         let to_service = self.resolver.to_api_service(edge);
-        let edge = to_service.as_ref().unwrap_or(edge);
+        self.compile_as_checked(to_service.as_ref().unwrap_or(edge))
+    }
+
+    /// Compiles an edge whose destination is the one that the network plugin checks.
+    fn compile_as_checked(&mut self, edge: &ObservedEdge) -> CompiledEdge<'a> {
         let named_port = |name: &Arc<str>| NamedPort {
             name: name.clone(),
             protocol: edge.protocol,
@@ -165,9 +203,23 @@ impl<'a> TrafficEvaluator<'a> {
         let destination = self.candidates(&edge.destination);
         let port_names = if destination.are_pods { &edge.port_names[..] } else { &[] };
         let source = self.candidates(&edge.source);
-        let unproxied =
-            source.unproxied.as_ref().filter(|(pods, _)| self.resolver.skip_proxy(pods, edge));
+        let unproxied = source.unproxied.as_ref().filter(|(pods, _)| {
+            let targets = self.targets(edge);
+            pods.iter().all(|pod| targets.iter().any(|target| target.skips_proxy_of(pod)))
+        });
+        let is_ipv4 = match [&source, &destination].map(|end| end.families) {
+            [[true, true], [true, true] | [false, false]] | [[false, false], [true, true]]
+                if source.are_pods && destination.are_pods =>
+            {
+                Target::is_ipv4(self.targets(edge))
+            }
+            [[true, true], [ipv4, ipv6]] | [[ipv4, ipv6], [true, true]] if ipv4 != ipv6 => {
+                Some(ipv4)
+            }
+            [_, _] => None,
+        };
         CompiledEdge {
+            is_ipv4,
             monitor: self.monitor,
             skips_proxy: unproxied.is_some(),
             source: Rc::clone(unproxied.map_or(&source, |(_, plain)| plain)),
@@ -177,8 +229,13 @@ impl<'a> TrafficEvaluator<'a> {
         }
     }
 
+    fn targets(&mut self, edge: &ObservedEdge) -> &[Target] {
+        let key = (Arc::clone(&edge.destination), edge.protocol, edge.port);
+        self.cache.targets.entry(key).or_insert_with(|| self.resolver.targets(edge))
+    }
+
     fn candidates(&mut self, recorded: &Arc<ObservedEndpoint>) -> Rc<Candidates> {
-        if let Some(known) = self.candidates.get(recorded) {
+        if let Some(known) = self.cache.candidates.get(recorded) {
             return Rc::clone(known);
         }
         // Many names share an address, and a client may only use those that it looked up.
@@ -190,15 +247,19 @@ impl<'a> TrafficEvaluator<'a> {
         let is_ipv6 = |endpoint: &Endpoint| endpoint.addresses().iter().any(IpAddr::is_ipv6);
         endpoints.sort_by_key(is_ipv6);
         let ipv4_count = endpoints.partition_point(|endpoint| !is_ipv6(endpoint));
+        let families = [IpAddr::is_ipv4, IpAddr::is_ipv6].map(|is_family| {
+            are_pods && endpoints.iter().flat_map(Endpoint::addresses).any(is_family)
+        });
         let identity = recorded.peer.identity.as_deref().filter(|_| !are_pods);
         let mesh_client = identity.map(|identity| compile(&Endpoint::mesh_client(identity)));
         let is_tunnelled = identity.is_some() && endpoints[0].as_pod().is_some();
         let lacks_address = endpoints[0].lacks_address();
-        let unproxied = endpoints.iter().all(has_outbound_ports).then(|| {
+        let unproxied = endpoints.iter().all(may_skip_proxy).then(|| {
             let plain = Candidates {
                 endpoints: endpoints.iter().map(|pod| compile(&pod.without_proxy())).collect(),
                 are_pods,
                 ipv4_count,
+                families,
                 mesh_client: None,
                 is_tunnelled: false,
                 lacks_address,
@@ -211,12 +272,13 @@ impl<'a> TrafficEvaluator<'a> {
             endpoints,
             are_pods,
             ipv4_count,
+            families,
             mesh_client,
             is_tunnelled,
             lacks_address,
             unproxied,
         });
-        self.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
+        self.cache.candidates.insert(Arc::clone(recorded), Rc::clone(&candidates));
         candidates
     }
 }
@@ -224,11 +286,11 @@ impl<'a> TrafficEvaluator<'a> {
 impl CompiledEdge<'_> {
     /// The positions of the monitored policies that deny, or would; each with the rule of another
     /// tier that decides.
-    fn violated(&self, layer: Layer, direction: Direction) -> BTreeMap<usize, Option<RuleId>> {
+    fn violated(&self, layer: Layer, direction: Direction) -> BTreeMap<usize, OtherTier> {
         let mut violated = BTreeMap::new();
         let mut add = |policy: &Policy, side: SideDecision<'_>| {
             if let Some(position) = self.monitor.position(policy) {
-                violated.insert(position, side.denying_rule());
+                violated.insert(position, (side.denying_rule(), side.isolating_before(policy)));
             }
         };
         if let Some(side) =
@@ -304,7 +366,11 @@ impl CompiledEdge<'_> {
         let first = decide(&candidates[0], Locality::Remote);
         if candidates.len() > 1 && peer.are_pods {
             let families = <[_; 2]>::from(candidates.split_at(peer.ipv4_count));
-            let strictest = families.into_iter().filter_map(|pods| {
+            let used = families
+                .into_iter()
+                .zip([true, false])
+                .filter(|(_, is_ipv4)| self.is_ipv4.is_none_or(|used| used == *is_ipv4));
+            let strictest = used.filter_map(|(pods, _)| {
                 let sides = pods.iter().map(|pod| decide(pod, Locality::Remote));
                 sides.min_by_key(|side| side.decision.is_allowed())
             });
@@ -326,6 +392,15 @@ impl CompiledEdge<'_> {
 impl SideDecision<'_> {
     fn describe(self) -> ExplainedDecision {
         self.rules.describe(self.decision)
+    }
+
+    /// A policy of the tier at whose end the edge is denied, if that comes before the tier of `own`.
+    fn isolating_before(self, own: &Policy) -> Option<Arc<Policy>> {
+        let mut earlier = self.rules.isolating().filter(|other| {
+            (other.tier.layer, other.tier.default_action) == (own.tier.layer, DefaultAction::Deny)
+                && other.tier.order < own.tier.order
+        });
+        earlier.find(|other| matches!(self.describe().reason, DecisionReason::Isolated(objects) if objects.contains(&other.object.whole()))).cloned()
     }
 
     /// The rule that denies; `None` if only the isolation does.

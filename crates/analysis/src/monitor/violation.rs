@@ -35,6 +35,7 @@ pub fn to_violation(denied: &DeniedTraffic, mode: Mode) -> Option<Violation> {
         action: mode,
         reason: match &denied.rule {
             Some(_) => ViolationReason::DeniedByPolicy,
+            None if denied.isolated_by.is_some() => ViolationReason::DeniedByPolicy,
             None if denied.is_unexpected => ViolationReason::Unexpected,
             None => ViolationReason::NoRule,
         },
@@ -55,9 +56,12 @@ pub(super) fn seen_at(time: Option<learn::Timestamp>) -> Option<meta::Time> {
     netenf_objects::time::api_time(time.unwrap_or(learn::Timestamp(0)))
 }
 
-/// The rule of another tier that denied it, or else the policy itself, which has no rule for it.
+/// The policy of another tier that denied it, or else the policy itself, which has no rule for it.
 fn decision(denied: &DeniedTraffic) -> DecidingPolicy {
-    let Some(rule) = &denied.rule else {
+    let by_rule = denied.rule.as_ref().map(|rule| (&rule.tier, &rule.policy));
+    let Some((tier, policy)) =
+        by_rule.or(denied.isolated_by.as_ref().map(|policy| (&policy.tier, &policy.object)))
+    else {
         return DecidingPolicy {
             tier: Tier::NetworkPolicy,
             kind: Some("WorkloadNetworkPolicy".to_owned()),
@@ -67,11 +71,11 @@ fn decision(denied: &DeniedTraffic) -> DecidingPolicy {
         };
     };
     DecidingPolicy {
-        tier: netenf_objects::translation::api_tier(&rule.tier),
-        kind: Some(rule.policy.kind.to_string()),
-        namespace: rule.policy.namespace.as_ref().map(ToString::to_string),
-        name: Some(rule.policy.name.to_string()),
-        rule: u32::try_from(rule.index).ok(),
+        tier: netenf_objects::translation::api_tier(tier),
+        kind: Some(policy.kind.to_string()),
+        namespace: policy.namespace.as_ref().map(ToString::to_string),
+        name: Some(policy.name.to_string()),
+        rule: denied.rule.as_ref().and_then(|rule| u32::try_from(rule.index).ok()),
     }
 }
 

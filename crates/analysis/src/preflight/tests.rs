@@ -166,6 +166,7 @@ fn denied() -> Vec<DeniedTraffic> {
         direction: Direction::Egress,
         mode: netenf_api::Mode::Protect,
         rule: None,
+        isolated_by: None,
         allowed_by: Vec::new(),
         edge: learn::proposal::ObservedEdge {
             source: endpoint(named("Deployment", "web")),

@@ -8,6 +8,7 @@ use netenf_policy::{
     Action, DefaultAction, Direction, Endpoint, Layer, Policy, PolicyObject, Tier,
 };
 
+use super::firewall::Firewall;
 use super::{Reachability, waypoint};
 
 /// The policies of one layer that apply to a workload in one direction.
@@ -34,7 +35,7 @@ pub struct ApplyingPolicy {
 /// Whether policies isolate the pods of a workload.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Isolation {
-    /// All pods are on the host network, where policies do not apply.
+    /// All pods are on the host network, and no policy for nodes is known to isolate them.
     HostNetwork,
     /// No pod is isolated.
     NoPod,
@@ -62,7 +63,8 @@ impl Reachability {
         all
     }
 
-    /// The policies that apply to the `endpoints` of a workload, of which there is at least one.
+    /// The policies that apply to the `endpoints` of a workload, of which there is at least one. On the
+    /// host network, these are the policies for nodes.
     pub fn applying(
         &self,
         layer: Layer,
@@ -74,7 +76,17 @@ impl Reachability {
         let mut isolated = 0;
         for endpoint in endpoints {
             let selecting = self.engine.selecting(direction, &self.compile(endpoint));
-            let selecting: Vec<_> = selecting.filter(|policy| policy.tier.layer == layer).collect();
+            let mut selecting: Vec<_> =
+                selecting.filter(|policy| policy.tier.layer == layer).collect();
+            isolated += usize::from(selecting.iter().any(|policy| policy.tier.isolates()));
+            if layer == Layer::Network
+                && let Some(Firewall { policies: [certain, possible], .. }) =
+                    Firewall::of(&self.node_policies, endpoint, direction)
+            {
+                isolated += usize::from(certain.iter().any(|policy| policy.tier.isolates()));
+                selecting = possible;
+                selecting.sort_by_key(|policy| policy.precedence());
+            }
             let last_tier = last_evaluated_tier(&selecting, direction);
             for policy in &selecting {
                 let (_, selected, is_evaluated) =
@@ -82,7 +94,6 @@ impl Reachability {
                 *selected += 1;
                 *is_evaluated |= last_tier.is_none_or(|last| policy.tier.order <= last.order);
             }
-            isolated += usize::from(selecting.iter().any(|policy| policy.tier.isolates()));
         }
         let isolation = match isolated {
             0 if endpoints.iter().all(|endpoint| endpoint.as_pod().is_none()) => {

@@ -102,8 +102,7 @@ fn examples(index: &Index, condition: &Condition, mut pod: PodEndpoint) -> Vec<P
             pod.identity = Some(principal.0.replace('*', ANY).into());
             vec![pod]
         }
-        Condition::Assuming(..)
-        | Condition::Nodes(_)
+        Condition::Nodes(_)
         | Condition::NodeNamed(_)
         | Condition::OwnNode
         | Condition::IngressProxy

@@ -10,8 +10,8 @@ use netenf_policy::{
     Condition, Direction, Doubt, Endpoint, PodEndpoint, Policy, TransportSet, Truth,
 };
 
-use super::Reachability;
 use super::equivalence::EndpointPair;
+use super::{Reachability, Undecided};
 
 /// Policies, each with the nodes that it selects.
 pub(super) type NodePolicies = Vec<(Condition, Arc<Policy>)>;
@@ -85,14 +85,15 @@ impl Reachability {
             stand_in
         };
         let (source, destination) = direction.subject_and_peer(&stand_in, peer);
-        let [certain, possible] = policies.map(|policies| {
-            let decisions =
-                self.interpreter(policies).transport_decisions(direction, source, destination);
-            allowed_transports(&decisions)
-        });
-        Some(if self.is_permissive {
+        let policies = policies.map(|policies| self.interpreter(policies));
+        Some(if self.undecided == Undecided::Allowed {
+            let [certain, possible] = policies
+                .map(|policies| policies.possible_transports(direction, source, destination));
             certain.union(&possible)
         } else {
+            let [certain, possible] = policies.map(|policies| {
+                allowed_transports(&policies.transport_decisions(direction, source, destination))
+            });
             certain.intersection(&possible)
         })
     }

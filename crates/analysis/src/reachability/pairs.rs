@@ -14,6 +14,7 @@ use netenf_policy::{
 
 use super::equivalence::EquivalenceClass;
 use super::matrix::Matrix;
+use super::unproxied::Targets;
 use super::waypoint::Way;
 use super::{AllowedTransports, ClassifiedWorkload, Reachability, tunnel};
 use crate::hop::Proxy;
@@ -30,6 +31,8 @@ pub(super) struct Pairs<'e> {
     has_own_pods: Vec<bool>,
     /// For each workload, the ways through waypoints; none without a client that takes them.
     ways: Vec<Vec<Way>>,
+    /// For each workload, what its clients call.
+    targets: Vec<Targets>,
     /// The workloads on the host's network, as pods see them.
     tunnelled: HashMap<usize, Vec<EquivalenceClass>>,
     transports: Transports,
@@ -40,7 +43,10 @@ pub(super) struct Pairs<'e> {
 }
 
 /// What matching rules allow, for each list of named ports of the destination and each tunnel.
-type Decisions<'e> = HashMap<MatchingRules, HashMap<(&'e [NamedPort], Option<Tunnel>), Allowed>>;
+type Decisions<'e> = HashMap<MatchingRules, HashMap<(&'e [NamedPort], Option<Tunnel>), ByVersion>>;
+
+/// The numbers of the results of [`tunnel::allowed`].
+type ByVersion = [SetNumber; 2];
 
 /// The transports that are allowed for any pair, and those for every pair.
 type Allowed = (SetNumber, SetNumber);
@@ -84,6 +90,7 @@ impl<'e> Pairs<'e> {
                 .filter(|_| is_ambient)
                 .map(|(_, pods)| reach.ways_to(index, trust_domain, pods))
                 .collect(),
+            targets: Targets::of_workloads(index, workloads),
             transports: Transports::new(),
             egress: Decisions::new(),
             ingress: Decisions::new(),
@@ -115,13 +122,14 @@ impl<'e> Pairs<'e> {
             .collect();
         for (pod, (&owner, class)) in owners.iter().zip(classes).enumerate() {
             let endpoint = &class.endpoints()[0];
-            let transport = (class.proxy, class.is_ipv6(), endpoint.unproxied());
+            let transport = (class.proxy, class.is_ipv6(), endpoint.proxy_settings());
             sources[owner].push((egress.subjects[pod], ingress.peers[pod], transport));
             destinations[owner].push((
                 ingress.subjects[pod],
                 egress.peers[pod],
                 transport,
                 endpoint.named_ports(),
+                &self.targets[owner].exceptions,
             ));
             is_irregular[owner] |= endpoint.as_pod().is_none();
             exceptions[owner].extend(ingress.exceptions[pod].iter().map(|peer| owners[*peer]));
@@ -149,9 +157,14 @@ impl<'e> Pairs<'e> {
         let ways = self.ways.get(destination).map_or(&[][..], Vec::as_slice);
         let is_to_pods = destinations.iter().all(|class| class.endpoints()[0].as_pod().is_some());
         let has_firewall = !is_to_pods && !self.reach.node_policies.is_empty();
-        if self.has_own_pods[source] || !ways.is_empty() || has_firewall {
+        let targets = Some(&self.targets[destination])
+            .filter(|targets| targets.matter_to([sources, destinations]));
+        if self.has_own_pods[source] || !ways.is_empty() || has_firewall || targets.is_some() {
             let sources = self.tunnelled.get(&source).filter(|_| is_to_pods).unwrap_or(sources);
-            let allowed = self.reach.allowed_on_any_way([sources, destinations], ways);
+            let mut allowed = self.reach.allowed_on_any_way([sources, destinations], ways);
+            if let Some(targets) = targets {
+                allowed = self.reach.with_services(allowed, [sources, destinations], targets);
+            }
             let any = self.transports.number(allowed.any_pair);
             return (any != NOTHING).then(|| (any, self.transports.number(allowed.every_pair)));
         }
@@ -189,12 +202,20 @@ impl<'e> Pairs<'e> {
     ) -> Allowed {
         // Ingress first: more pods have ingress policies, which deny most sources.
         let ingress = self.decide(Direction::Ingress, source, destination);
-        if ingress.0 == NOTHING {
-            return ingress;
+        if ingress == [NOTHING; 2] {
+            return (NOTHING, NOTHING);
         }
         let egress = self.decide(Direction::Egress, source, destination);
-        let any = self.transports.intersection(ingress.0, egress.0);
-        (any, self.transports.intersection(ingress.1, egress.1))
+        let both =
+            [0, 1].map(|version| self.transports.intersection(ingress[version], egress[version]));
+        if both[0] == both[1] {
+            return (both[0], both[0]);
+        }
+        let allowed = self
+            .reach
+            .undecided
+            .merge_versions(both.map(|number| self.transports.sets[number].clone()));
+        (self.transports.number(allowed.any_pair), self.transports.number(allowed.every_pair))
     }
 
     /// What the policies of one side allow.
@@ -203,24 +224,23 @@ impl<'e> Pairs<'e> {
         direction: Direction,
         source: &EquivalenceClass,
         destination: &'e EquivalenceClass,
-    ) -> Allowed {
+    ) -> ByVersion {
         let rules = self.reach.engine.between(direction, &source.compiled, &destination.compiled);
         rules.find_matching(&mut self.matching);
-        let named_ports = destination.endpoints()[0].named_ports();
-        let key = (named_ports, source.proxy.tunnel_to(destination.proxy));
+        let server = &destination.endpoints()[0];
+        let key = (server.named_ports(), source.proxy.tunnel_to(destination.proxy));
         let decisions = match direction {
             Direction::Egress => &mut self.egress,
             Direction::Ingress => &mut self.ingress,
         };
-        let is_regular = rules.unproxied().is_empty();
+        let is_regular = server.proxy_settings().is_none() && rules.unproxied().is_empty();
         if is_regular
             && let Some(numbers) = decisions.get(&self.matching).and_then(|known| known.get(&key))
         {
             return *numbers;
         }
-        let AllowedTransports { any_pair, every_pair } =
-            tunnel::allowed(rules, &Layer::ALL, key.1, named_ports);
-        let numbers = (self.transports.number(any_pair), self.transports.number(every_pair));
+        let numbers = tunnel::allowed(rules, &Layer::ALL, key.1, server)
+            .map(|ports| self.transports.number(ports));
         if is_regular {
             decisions.entry(self.matching.clone()).or_default().insert(key, numbers);
         }

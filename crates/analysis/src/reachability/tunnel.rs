@@ -1,21 +1,22 @@
 //! The ports of an application that are open through the tunnel of a mesh.
 
 use netenf_learn::mesh::Tunnel;
-use netenf_policy::{Layer, NamedPort, PairRules, Protocol, Transport, TransportSet};
+use netenf_policy::{Endpoint, Layer, PairRules, Protocol, Transport, TransportSet};
 
-use super::AllowedTransports;
-use crate::hop::LINKERD_OPAQUE_PORTS;
+use super::{AllowedTransports, Undecided};
+use crate::hop::{opaque_ports, tcp};
 
-/// What one direction allows. A port that depends on Linkerd's version is open for some pairs only.
+/// What one direction allows with recent versions of Linkerd, and with older ones.
 pub(super) fn allowed(
     rules: PairRules<'_>,
     layers: &[Layer],
     tunnel: Option<Tunnel>,
-    named_ports: &[NamedPort],
-) -> AllowedTransports {
+    server: &Endpoint,
+) -> [TransportSet; 2] {
+    let named_ports = server.named_ports();
     let direct = rules.allowed_by(layers, named_ports);
     let (Some(tunnel), [Layer::Network, inner @ ..]) = (tunnel, layers) else {
-        return direct.into();
+        return [direct.clone(), direct];
     };
     let port = Transport::Port(Protocol::Tcp, tunnel.port());
     let inside = if rules.decide(Layer::Network, port, named_ports).is_allowed() {
@@ -32,21 +33,24 @@ pub(super) fn allowed(
     all.insert(Protocol::Tcp, 0..=u16::MAX);
     let allowed = carrying(&all.difference(&tcp(tunnel.proxy_ports())));
     match tunnel {
-        Tunnel::Ambient => allowed.into(),
+        Tunnel::Ambient => [allowed.clone(), allowed],
         Tunnel::Linkerd => {
-            let older = carrying(&tcp(&LINKERD_OPAQUE_PORTS));
-            AllowedTransports {
-                any_pair: allowed.union(&older),
-                every_pair: allowed.intersection(&older),
-            }
+            [allowed, carrying(&opaque_ports(server).difference(&tcp(tunnel.proxy_ports())))]
         }
     }
 }
 
-fn tcp(ports: &[u16]) -> TransportSet {
-    let mut set = TransportSet::default();
-    for &port in ports {
-        set.insert(Protocol::Tcp, port..=port);
+impl Undecided {
+    /// Joins the results of [`allowed`].
+    pub(super) fn merge_versions(self, [recent, older]: [TransportSet; 2]) -> AllowedTransports {
+        match self {
+            _ if recent == older => AllowedTransports { any_pair: recent, every_pair: older },
+            Self::Partial => AllowedTransports {
+                any_pair: recent.union(&older),
+                every_pair: recent.intersection(&older),
+            },
+            Self::Denied => recent.intersection(&older).into(),
+            Self::Allowed => recent.union(&older).into(),
+        }
     }
-    set
 }

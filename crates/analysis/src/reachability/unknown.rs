@@ -2,13 +2,23 @@
 
 use netenf_learn::Workload;
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, Engine, Peer, Truth};
+use netenf_policy::{Endpoint, Engine, Truth};
 
 use super::change::changes_in_groups;
 use super::group::group_outside;
-use super::{AllowedTransports, Group, GroupLink, Link, Reachability, ReachabilitySnapshot};
+use super::{
+    AllowedTransports, Group, GroupLink, Link, Reachability, ReachabilitySnapshot, Undecided,
+};
+use crate::hop::Proxy;
 
 impl Reachability {
+    /// The same policies, which leave the ports that depend on Linkerd's version to
+    /// [`Self::unknown_links`].
+    #[must_use]
+    pub fn with_certain_links(self) -> Self {
+        Self { undecided: Undecided::Denied, ..self }
+    }
+
     /// The ports of `wanted` workloads that [`Self::links`] leaves out, and that may be allowed.
     pub fn unknown_links(
         &self,
@@ -16,9 +26,17 @@ impl Reachability {
         workloads: &[(Workload, Vec<Endpoint>)],
         wanted: impl Fn(&Workload) -> bool,
     ) -> Vec<GroupLink> {
+        let depends_on_version = || {
+            self.undecided == Undecided::Denied
+                && workloads
+                    .iter()
+                    .flat_map(|(_, pods)| pods)
+                    .any(|pod| Proxy::of(pod) == Proxy::Linkerd)
+        };
         if !self.has_conditions
             && self.node_policies.is_empty()
             && !self.depends_on_addresses(workloads)
+            && !depends_on_version()
         {
             return Vec::new();
         }
@@ -51,20 +69,13 @@ impl Reachability {
         let mut peers =
             self.engine.cluster().policies.values().flat_map(|policy| policy.all_peers());
         example.is_some_and(|pod| {
-            peers.any(|peer| {
-                let Peer::Networks { blocks, except } = peer else { return false };
-                matches!(pod.may_be_in(blocks, except), Truth::Maybe(_))
-            })
+            peers.any(|peer| matches!(pod.may_be_in(std::slice::from_ref(peer)), Truth::Maybe(_)))
         })
     }
 
     fn permissive(&self) -> Self {
-        let engine = Engine::permissive(self.engine.cluster().policies.values());
-        let of_nodes = self
-            .node_policies
-            .iter()
-            .map(|(nodes, policy)| (nodes.clone(), policy.permissive().into()));
-        Self { is_permissive: true, ..Self::of_parts(engine.into(), of_nodes.collect()) }
+        let engine = Engine::permissive(self.engine.cluster().policies.values().cloned());
+        Self { engine: engine.into(), undecided: Undecided::Allowed, ..self.clone() }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use netenf_analysis::monitor;
-use netenf_analysis::monitor::{ConnectionAttempt, Monitor, MonitoredPolicy};
+use netenf_analysis::monitor::{ConnectionAttempt, EndpointCache, Monitor, MonitoredPolicy};
 use netenf_api::WorkloadNetworkPolicySpec;
 use netenf_learn::proposal::{LearningResult, ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Timestamp};
@@ -252,13 +252,13 @@ proptest! {
 
             let expected = monitor::find_denied_traffic(&index, ours, &edges);
             let traffic = LearningResult { edges, ..super::traffic::learn(&std::sync::Arc::default(), &[]) };
-            prop_assert_eq!(&followed.find_violations(&changed, &mut traffic.clone()), &expected);
+            prop_assert_eq!(&followed.find_violations(&changed, &mut traffic.clone(), &mut EndpointCache::default()), &expected);
             if *is_copied {
                 copies.push((followed.clone(), index, traffic, expected));
             }
         }
         for (copy, index, mut traffic, expected) in copies {
-            prop_assert_eq!(copy.find_violations(&index, &mut traffic), expected);
+            prop_assert_eq!(copy.find_violations(&index, &mut traffic, &mut EndpointCache::default()), expected);
         }
     }
 }

@@ -72,10 +72,11 @@ impl Index {
             Object::Node(node) => self.apply_node(node),
             Object::Namespace(namespace) => {
                 let name: Arc<str> = namespace.metadata.name.as_deref().unwrap_or_default().into();
-                if super::ProxyAnnotations::of(&namespace.metadata).wants_linkerd() == Some(true) {
-                    self.linkerd_namespaces.insert(Arc::clone(&name));
+                let proxy = super::ProxyAnnotations::of(&namespace.metadata);
+                if proxy.is_empty() {
+                    self.namespace_proxies.remove(&name);
                 } else {
-                    self.linkerd_namespaces.remove(&name);
+                    self.namespace_proxies.insert(Arc::clone(&name), proxy);
                 }
                 self.namespaces.insert(name, labels(namespace.metadata.labels.as_ref()));
             }
@@ -168,7 +169,7 @@ impl Index {
             Kind::Node => self.remove_node(&key.1),
             Kind::Namespace => {
                 self.namespaces.remove(&key.1);
-                self.linkerd_namespaces.remove(&key.1);
+                self.namespace_proxies.remove(&key.1);
             }
             Kind::NetworkPolicy => self.remove_network_policy(key),
             Kind::PolicyDocument(kind) => self.remove_policy(kind.object(&key.0, &key.1)),

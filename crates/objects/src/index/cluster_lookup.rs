@@ -165,7 +165,13 @@ impl ClusterLookup for Index {
         self.add_pods_of(workload, 0, &mut keys);
         let pods = keys.iter().filter_map(|key| Some(&self.pods.get(key)?.labels));
         let template = self.workloads.get(workload).map(|entry| &entry.labels);
-        pods.chain(template).find_map(linkerd_namespace).map(Arc::from)
+        pods.chain(template).find_map(linkerd_namespace).map(Arc::from).or_else(|| {
+            let entry = self
+                .workloads
+                .get(workload)
+                .filter(|entry| keys.is_empty() && !entry.host_network)?;
+            self.linkerd_control_plane(&workload.namespace, entry)
+        })
     }
 
     fn deleted_workload(&self, workload: &Workload) -> Option<Arc<DeletedWorkload>> {

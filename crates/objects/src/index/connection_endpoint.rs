@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use netenf_learn::mesh::LINKERD_LABEL;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_policy::{Endpoint, Labels, PodEndpoint, Selector};
 
@@ -91,8 +92,8 @@ impl Index {
                 "CronJob" => of_job(&format!("{}-0", workload.name)),
                 _ => entry.labels.clone(),
             };
-            if let Some(label) = self.linkerd_label(&workload.namespace, entry) {
-                labels = [label].into_iter().chain(labels.iter()).collect();
+            if let Some(namespace) = self.linkerd_control_plane(&workload.namespace, entry) {
+                labels = [(LINKERD_LABEL, &*namespace)].into_iter().chain(labels.iter()).collect();
             }
             let pod = PodEndpoint {
                 labels,

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_learn::Workload;
-use netenf_learn::mesh::{LINKERD_LABEL, gets_istio_sidecar, linkerd_namespace};
+use netenf_learn::mesh::{
+    LINKERD_COMPONENT_LABEL, LINKERD_CONTROL_PLANE, gets_istio_sidecar, linkerd_namespace,
+};
 use netenf_policy::{
-    Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Protocol, TransportSet, Truth,
-    UnproxiedPorts, Waypoint,
+    Condition, Endpoint, Labels, MeshMode, PodEndpoint, PodTraits, Protocol, ProxySettings,
+    TransportSet, Truth, Waypoint,
 };
 
 use super::{Index, ProxyAnnotations, Service, ServiceResolution, Target, WorkloadEntry};
@@ -38,7 +40,7 @@ impl Index {
             pod.traits.mesh = self
                 .mesh_mode_of(&pod, template)
                 .filter(|mode| *mode != MeshMode::Outside || self.has_mesh());
-            pod.traits.unproxied = self.unproxied_ports(&pod, template);
+            pod.traits.proxy_settings = self.proxy_settings(&pod, template);
             return pod;
         }
         let in_identity = || Some(pod.identity.as_deref()?.rsplit_once("/sa/")?.1.into());
@@ -52,7 +54,7 @@ impl Index {
             lacks_enforcer: pod.traits.lacks_enforcer,
             ..PodTraits::default()
         };
-        pod.traits.unproxied = self.unproxied_ports(&pod, template);
+        pod.traits.proxy_settings = self.proxy_settings(&pod, template);
         if !translation.output.restricting_own_node.is_empty() {
             let endpoint = Endpoint::Pod(pod.clone());
             let selects = |pods: &Condition| pods.evaluate(&endpoint) != Truth::No;
@@ -87,13 +89,21 @@ impl Index {
 
     /// The name and the port of each Service with an address that leads to this port of a pod.
     pub fn services_to(&self, pod: &PodEndpoint, transport: (Protocol, u16)) -> Vec<(&str, u16)> {
-        let services = self.services_selecting(pod);
-        let ports =
-            services.flat_map(|(name, service)| service.ports.iter().map(move |port| (name, port)));
-        let leading = ports.filter(|(_, port)| {
-            port.protocol == transport.0 && target_port(&port.target, pod) == Some(transport.1)
-        });
-        leading.map(|(name, port)| (name, port.port)).collect()
+        let leading =
+            self.service_ports(pod, transport.0).filter(|(.., target)| *target == transport.1);
+        leading.map(|(name, port, _)| (name, port)).collect()
+    }
+
+    /// The name, the port and the pod's port, for each port of the pod's Services with an address.
+    pub fn service_ports(
+        &self,
+        pod: &PodEndpoint,
+        protocol: Protocol,
+    ) -> impl Iterator<Item = (&str, u16, u16)> {
+        self.services_selecting(pod).flat_map(move |(name, service)| {
+            let ports = service.ports.iter().filter(move |port| port.protocol == protocol);
+            ports.filter_map(move |port| Some((name, port.port, target_port(&port.target, pod)?)))
+        })
     }
 
     /// A pod as a plugin sees it before its Service is translated: with the Service's selector as its
@@ -180,31 +190,46 @@ impl Index {
         Some(if is_ambient { MeshMode::Ambient } else { MeshMode::Outside })
     }
 
-    /// The ports that a pod with a proxy excludes from it. Without a name, it is one of the template that
+    /// The settings of a pod that has a proxy. Without a name, it is one of the template that
     /// fits its labels best.
-    fn unproxied_ports(
+    fn proxy_settings(
         &self,
         pod: &PodEndpoint,
         template: Option<&WorkloadEntry>,
-    ) -> Option<Arc<UnproxiedPorts>> {
+    ) -> Option<Arc<ProxySettings>> {
         let has_sidecar = pod.traits.mesh == Some(MeshMode::Sidecar);
         if !has_sidecar {
             linkerd_namespace(&pod.labels)?;
+            // Proxies call their control plane on its own ports, without a tunnel.
+            let mut inbound = TransportSet::default();
+            for (component, port) in LINKERD_CONTROL_PLANE {
+                if pod.labels.value(LINKERD_COMPONENT_LABEL) == Some(component) {
+                    inbound.insert(Protocol::Tcp, port..=port);
+                }
+            }
+            if !inbound.is_empty() {
+                return Some(ProxySettings { inbound, ..ProxySettings::default() }.into());
+            }
         }
-        let ports = |proxy: &ProxyAnnotations| {
-            if has_sidecar { proxy.skipping_istio() } else { proxy.skipping_linkerd() }
+        let settings = |proxy: &ProxyAnnotations| {
+            if has_sidecar { proxy.istio() } else { proxy.linkerd() }
         };
         if let Some(template) = template {
-            return ports(&template.proxy);
+            // Linkerd copies the annotations of a namespace to the pods.
+            let inherited = self.namespace_proxies.get(&pod.namespace).filter(|_| !has_sidecar);
+            return inherited.map_or_else(
+                || settings(&template.proxy),
+                |namespace| template.proxy.linkerd_or(namespace),
+            );
         }
         if let Some(name) = &pod.name {
-            return ports(&self.pods.get(&(pod.namespace.clone(), name.clone()))?.proxy);
+            return settings(&self.pods.get(&(pod.namespace.clone(), name.clone()))?.proxy);
         }
         let selects = |entry: &WorkloadEntry| {
             !entry.selector.is_empty() && entry.selector.matches(&pod.labels)
         };
         self.annotated_in(&pod.namespace)
-            .find(|(_, entry)| ports(&entry.proxy).is_some() && selects(entry))?;
+            .find(|(_, entry)| settings(&entry.proxy).is_some() && selects(entry))?;
         let selecting = self
             .workloads_in(&pod.namespace)
             .filter(|(workload, entry)| selects(entry) && self.is_top(workload));
@@ -212,27 +237,39 @@ impl Index {
         let fit = |entry: &&WorkloadEntry| {
             (entry.labels == pod.labels, entry.labels.intersection(&pod.labels).iter().count())
         };
-        ports(&fitting.max_by_key(fit)?.proxy)
+        settings(&fitting.max_by_key(fit)?.proxy)
     }
 
-    /// The label that Linkerd adds to the pods of a template, if they get its proxy.
-    pub(super) fn linkerd_label(
+    /// The namespace of Linkerd's control plane, if the pods of a template get its proxy.
+    pub(super) fn linkerd_control_plane(
         &self,
         namespace: &str,
         template: &WorkloadEntry,
-    ) -> Option<(&'static str, &'static str)> {
+    ) -> Option<Arc<str>> {
         let is_wanted = template
             .proxy
             .wants_linkerd()
-            .unwrap_or_else(|| self.linkerd_namespaces.contains(namespace));
-        is_wanted.then_some((LINKERD_LABEL, "linkerd"))
+            .or_else(|| self.namespace_proxies.get(namespace)?.wants_linkerd())?;
+        let controller =
+            self.linkerd_controllers.iter().min_by_key(|found| *found.namespace != *"linkerd");
+        is_wanted
+            .then(|| controller.map_or_else(|| "linkerd".into(), |found| found.namespace.clone()))
     }
 
-    pub(super) fn update_annotated(&mut self, workload: &Workload) {
-        if self.workloads.get(workload).is_some_and(|entry| !entry.proxy.is_empty()) {
-            self.annotated_workloads.insert(workload.clone());
-        } else {
-            self.annotated_workloads.remove(workload);
+    pub(super) fn update_mesh_workloads(&mut self, workload: &Workload) {
+        let entry = self.workloads.get(workload);
+        for (set, is_member) in [
+            (&mut self.annotated_workloads, entry.is_some_and(|entry| !entry.proxy.is_empty())),
+            (
+                &mut self.linkerd_controllers,
+                entry.is_some() && *workload.name == *"linkerd-destination",
+            ),
+        ] {
+            if is_member {
+                set.insert(workload.clone());
+            } else {
+                set.remove(workload);
+            }
         }
     }
 

@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use netenf_learn::mesh::ISTIO_INJECT;
-use netenf_policy::{Protocol, SIDECAR_PORTS, TransportSet, UnproxiedPorts};
+use netenf_learn::mesh::{ISTIO_INJECT, LINKERD_INJECT};
+use netenf_policy::{Protocol, ProxySettings, SIDECAR_PORTS, TransportSet};
 
 /// The settings of a pod for its proxy. Excluded ports count only if the pod has the proxy of that mesh.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -15,8 +16,8 @@ pub(super) struct ProxyAnnotations(Option<Arc<Settings>>);
 struct Settings {
     refuses_sidecar: bool,
     wants_linkerd: Option<bool>,
-    skipping_istio: Option<Arc<UnproxiedPorts>>,
-    skipping_linkerd: Option<Arc<UnproxiedPorts>>,
+    istio: Option<Arc<ProxySettings>>,
+    linkerd: Option<Arc<ProxySettings>>,
 }
 
 impl ProxyAnnotations {
@@ -35,18 +36,33 @@ impl ProxyAnnotations {
             .cloned()
             .flatten()
             .all(|port| SIDECAR_PORTS.contains(&port));
+        // A pod that takes the certificates of its sidecar, as Prometheus does, keeps its identity.
+        let has_certificates =
+            text("proxy.istio.io/config").is_some_and(|config| config.contains("OUTPUT_CERTS"));
+        let networks = |key| text(key).filter(|_| !has_certificates).and_then(parse_networks);
         Self::new(Settings {
             refuses_sidecar: text(ISTIO_INJECT) == Some("false"),
-            wants_linkerd: text("linkerd.io/inject")
+            wants_linkerd: text(LINKERD_INJECT)
                 .map(|value| ["enabled", "ingress"].contains(&value)),
-            skipping_istio: unless_empty(
-                if has_only_sidecar_ports { TransportSet::default() } else { inbound },
-                ports("traffic.sidecar.istio.io/excludeOutboundPorts"),
-            ),
-            skipping_linkerd: unless_empty(
-                ports("config.linkerd.io/skip-inbound-ports"),
-                ports("config.linkerd.io/skip-outbound-ports"),
-            ),
+            istio: unless_default(ProxySettings {
+                inbound: if has_only_sidecar_ports { TransportSet::default() } else { inbound },
+                outbound: ports("traffic.sidecar.istio.io/excludeOutboundPorts"),
+                excluded_networks: networks("traffic.sidecar.istio.io/excludeOutboundIPRanges")
+                    .unwrap_or_default(),
+                included: networks("traffic.sidecar.istio.io/includeOutboundIPRanges").map(
+                    |networks| (networks, ports("traffic.sidecar.istio.io/includeOutboundPorts")),
+                ),
+                opaque: None,
+            }),
+            linkerd: unless_default(ProxySettings {
+                inbound: ports("config.linkerd.io/skip-inbound-ports"),
+                outbound: ports("config.linkerd.io/skip-outbound-ports"),
+                // With names of ports, the defaults stay.
+                opaque: text("config.linkerd.io/opaque-ports")
+                    .filter(|list| !list.contains(char::is_alphabetic))
+                    .map(parse_ports),
+                ..ProxySettings::default()
+            }),
         })
     }
 
@@ -63,12 +79,25 @@ impl ProxyAnnotations {
         self.0.is_none()
     }
 
-    pub(super) fn skipping_istio(&self) -> Option<Arc<UnproxiedPorts>> {
-        self.0.as_ref()?.skipping_istio.clone()
+    pub(super) fn istio(&self) -> Option<Arc<ProxySettings>> {
+        self.0.as_ref()?.istio.clone()
     }
 
-    pub(super) fn skipping_linkerd(&self) -> Option<Arc<UnproxiedPorts>> {
-        self.0.as_ref()?.skipping_linkerd.clone()
+    pub(super) fn linkerd(&self) -> Option<Arc<ProxySettings>> {
+        self.0.as_ref()?.linkerd.clone()
+    }
+
+    /// The settings for Linkerd, with those of the `namespace` where it has none.
+    pub(super) fn linkerd_or(&self, namespace: &Self) -> Option<Arc<ProxySettings>> {
+        let [own, inherited] =
+            [self, namespace].map(|side| Arc::unwrap_or_clone(side.linkerd().unwrap_or_default()));
+        let first = |own: TransportSet, inherited| if own.is_empty() { inherited } else { own };
+        unless_default(ProxySettings {
+            inbound: first(own.inbound, inherited.inbound),
+            outbound: first(own.outbound, inherited.outbound),
+            opaque: own.opaque.or(inherited.opaque),
+            ..own
+        })
     }
 
     /// Keeps what both have in common.
@@ -77,8 +106,8 @@ impl ProxyAnnotations {
         *self = Self::new(Settings {
             refuses_sidecar: self.refuses_sidecar() && other.refuses_sidecar(),
             wants_linkerd: self.wants_linkerd().filter(|own| other.wants_linkerd() == Some(*own)),
-            skipping_istio: common(self.skipping_istio(), other.skipping_istio()),
-            skipping_linkerd: common(self.skipping_linkerd(), other.skipping_linkerd()),
+            istio: common(self.istio(), other.istio()),
+            linkerd: common(self.linkerd(), other.linkerd()),
         });
     }
 
@@ -87,9 +116,17 @@ impl ProxyAnnotations {
     }
 }
 
-fn unless_empty(inbound: TransportSet, outbound: TransportSet) -> Option<Arc<UnproxiedPorts>> {
-    (!inbound.is_empty() || !outbound.is_empty())
-        .then(|| UnproxiedPorts { inbound, outbound }.into())
+fn unless_default(settings: ProxySettings) -> Option<Arc<ProxySettings>> {
+    (settings != ProxySettings::default()).then(|| settings.into())
+}
+
+/// `None` for `*`, and for a list that Istio refuses.
+fn parse_networks(list: &str) -> Option<Vec<IpNet>> {
+    list.split(',')
+        .map(str::trim)
+        .filter(|block| !block.is_empty())
+        .map(|block| block.parse().ok())
+        .collect()
 }
 
 /// The numbers and ranges in a list such as `25, 8000-8010`.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use netenf_learn::Workload;
 use netenf_learn::label::is_volatile;
-use netenf_learn::mesh::ISTIO_INJECT;
+use netenf_learn::mesh::{ISTIO_INJECT, LINKERD_LABEL};
 use netenf_policy::Labels;
 
 use super::{
@@ -73,7 +73,8 @@ impl Index {
     fn start_pod(&mut self, workload: &Workload, [old, new]: [&WorkloadEntry; 2]) {
         let mut keys = Vec::new();
         self.add_pods_of(workload, 0, &mut keys);
-        let linkerd = [old, new].map(|template| self.linkerd_label(&workload.namespace, template));
+        let linkerd =
+            [old, new].map(|template| self.linkerd_control_plane(&workload.namespace, template));
         let mut next = None;
         for key in keys {
             let Some(pod) = self.pods.get_mut(&key).filter(|pod| pod.end.is_none()) else {
@@ -82,7 +83,9 @@ impl Index {
             // No policy is at fault if a Service sends old pods a port on which they do not listen.
             pod.ports.retain(|port| !old.ports.contains(port) && !new.ports.contains(port));
             pod.ports.extend_from_slice(&new.ports);
-            next.get_or_insert_with(|| successor(pod, [old, new], linkerd));
+            next.get_or_insert_with(|| {
+                successor(pod, [old, new], linkerd.each_ref().map(Option::as_deref))
+            });
         }
         if let Some(pod) = next.filter(|_| !has_same_identity(old, new)) {
             let key: ObjectKey = (
@@ -127,11 +130,12 @@ fn has_same_identity(old: &WorkloadEntry, new: &WorkloadEntry) -> bool {
 fn successor(
     pod: &Pod,
     [old, new]: [&WorkloadEntry; 2],
-    [had_linkerd, linkerd]: [Option<(&str, &str)>; 2],
+    [had_linkerd, linkerd]: [Option<&str>; 2],
 ) -> Pod {
     let loses_linkerd =
         linkerd.is_none() && (had_linkerd.is_some() || new.proxy.wants_linkerd().is_some());
-    let gained = linkerd.filter(|_| had_linkerd.is_none());
+    let gained =
+        linkerd.filter(|_| had_linkerd.is_none()).map(|namespace| (LINKERD_LABEL, namespace));
     let keeps_mesh = old.proxy.refuses_sidecar() == new.proxy.refuses_sidecar()
         && MESH_LABELS.iter().all(|key| old.labels.value(key) == new.labels.value(key));
     let added_by_cluster = pod.labels.iter().filter(|(key, _)| {

@@ -128,7 +128,7 @@ impl Index {
         self.set_owner(&workload, owner);
         self.deleted_workloads.remove(&workload);
         self.workloads.insert(workload.clone(), entry);
-        self.update_annotated(&workload);
+        self.update_mesh_workloads(&workload);
     }
 
     /// The selector of an object, and the labels that are left out of it. An operator that puts a
@@ -194,7 +194,7 @@ impl Index {
         self.unregister_object(kind, key);
         self.cron_periods.remove(&workload);
         self.workloads.remove(&workload);
-        self.annotated_workloads.remove(&workload);
+        self.update_mesh_workloads(&workload);
         self.rebuild_inferred(&workload);
         workload
     }
@@ -235,7 +235,7 @@ impl Index {
         let entry = self.workloads.entry(pod.owner.clone()).or_default();
         if entry.origin <= Origin::Pods {
             entry.merge(pod.inferred_workload(&self.label_rules));
-            self.update_annotated(&pod.owner);
+            self.update_mesh_workloads(&pod.owner);
         }
     }
 
@@ -271,7 +271,7 @@ impl Index {
                 self.workloads.insert(workload.clone(), entry)
             }
         };
-        self.update_annotated(workload);
+        self.update_mesh_workloads(workload);
     }
 }
 

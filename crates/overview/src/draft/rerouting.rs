@@ -141,7 +141,7 @@ fn is_treated_alike([old, new]: [&Endpoint; 2], policies: &[Arc<Policy>]) -> boo
     };
     let mesh = |end: &Endpoint| end.as_pod().map(|pod| pod.traits.mesh);
     mesh(old) == mesh(new)
-        && old.unproxied() == new.unproxied()
+        && old.proxy_settings() == new.proxy_settings()
         && old.named_ports().iter().all(|port| new.named_ports().contains(port))
         && policies.iter().all(|policy| {
             policy.selects(old) == policy.selects(new) && policy.all_peers().all(matches_alike)

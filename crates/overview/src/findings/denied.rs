@@ -112,9 +112,9 @@ fn check_link(
     let (cluster, edge) = (audit.cluster, &*link.edge);
     let (direction, side) = link.verdict.denials().find(|(_, side)| !side.is_staged)?;
     let ends = [&edge.source.peer, &edge.destination.peer];
-    ends.iter()
-        .filter_map(|end| end.namespace.as_deref())
-        .find(|name| cluster.input.reports(Some(name)))?;
+    let [from, to] = ends.map(|end| end.namespace.as_deref());
+    // Between nodes, neither end has a namespace.
+    [from.or(to), to.or(from)].into_iter().find(|name| cluster.input.reports(*name))?;
     let connection = describe(cluster, link);
     let [client, server] = [0, 1].map(|end| name(cluster, ends[end], link.members[end]));
     let text = format!("{client} cannot reach {server} on {}", connection.ports);

@@ -42,7 +42,7 @@ pub(crate) fn candidates_for_pod<'c>(
         return Vec::new();
     };
     let mut peers = with_addresses(cluster, edge, (direction, side));
-    peers.retain(|peer| matches!(peer, Peer::Networks { blocks, except } if pod.may_be_in(blocks, except) != Truth::No));
+    peers.retain(|peer| pod.may_be_in(std::slice::from_ref(peer)) != Truth::No);
     peers
 }
 

@@ -83,7 +83,6 @@ fn needs(condition: &Condition) -> Option<Vec<Need>> {
         Condition::All(parts) => {
             return parts.iter().filter_map(needs).max_by_key(|all| all.iter().map(rarity).min());
         }
-        Condition::Assuming(_, inner) => return needs(inner),
         Condition::Any(parts) => parts.iter().map(needs).collect::<Option<Vec<_>>>()?.concat(),
         Condition::Property(property, ValueTest::In(values)) => {
             values.iter().map(|value| need(property.clone(), Some(value))).collect()

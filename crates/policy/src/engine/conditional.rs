@@ -40,15 +40,14 @@ pub(super) struct ConditionalBuilder<'a> {
 }
 
 impl<'a> ConditionalBuilder<'a> {
-    /// Adds a peer of the rule at `position`. Only a denial matches if the condition is undecided.
+    /// Adds a peer of the rule at `position`.
     pub(super) fn add_peer(
         &mut self,
         condition: &'a Arc<Condition>,
         position: u32,
-        action: Action,
+        matches_in_doubt: bool,
     ) {
-        self.peers.entry(condition).or_default()[usize::from(action == Action::Deny)]
-            .push(position);
+        self.peers.entry(condition).or_default()[usize::from(matches_in_doubt)].push(position);
     }
 
     pub(super) fn build(self) -> ConditionalRules {
@@ -85,13 +84,14 @@ pub(super) fn applying<'a>(
     (policy, rules): (&'a Policy, &'a [Rule]),
     positions: &'a [SubjectPosition],
     pod: &'a Endpoint,
+    in_doubt: Action,
 ) -> Option<impl Iterator<Item = u32>> {
     let of_policy = Some(policy.condition_holds(pod)).filter(|truth| *truth != Truth::No)?;
     let applying = positions.iter().filter(move |entry| {
         let condition = entry.rule.and_then(|index| rules[index as usize].subject_condition());
         match of_policy.and(Candidate::new(pod, None).meets_optional(condition)) {
             Truth::Yes => true,
-            Truth::Maybe(_) => entry.action == Action::Deny,
+            Truth::Maybe(_) => entry.action == in_doubt,
             Truth::No => false,
         }
     });

@@ -12,7 +12,7 @@ use crate::direction::Direction;
 use crate::dns::{DnsClient, DomainCache, DomainName, DomainPattern};
 use crate::endpoint::Endpoint;
 use crate::policy::Policy;
-use crate::unproxied::UnproxiedPorts;
+use crate::unproxied::ProxySettings;
 
 use super::pod_selector::EVERY_POD;
 use super::rule_set::{RuleSet, RuleSetUnion};
@@ -30,8 +30,8 @@ pub struct CompiledEndpoint {
     /// For egress and ingress.
     pub(super) rules: [EndpointRules; 2],
     pub(super) has_sidecar: bool,
-    /// The ports that it excludes from its proxy, and the same pod as a client outside the mesh.
-    pub(super) unproxied: Option<Box<(Arc<UnproxiedPorts>, Self)>>,
+    /// The settings of its proxy, and the same pod as a client outside the mesh.
+    pub(super) unproxied: Option<Box<(Arc<ProxySettings>, Self)>>,
 }
 
 /// The rules of an endpoint in one direction, without those that concern every pod or peer.
@@ -56,7 +56,7 @@ pub(super) struct EndpointRules {
 /// The rules in force for a pod in one direction. Pods with equal ones treat all other pods alike,
 /// apart from named ports.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct SubjectRules(Direction, RuleSet, Option<Arc<UnproxiedPorts>>);
+pub struct SubjectRules(Direction, RuleSet, Option<Arc<ProxySettings>>);
 
 impl CompiledEndpoint {
     /// The rules in force that apply to it.
@@ -94,7 +94,7 @@ impl Engine {
             node: endpoint.node().cloned(),
             rules: Default::default(),
             has_sidecar: endpoint.has_sidecar(),
-            unproxied: endpoint.unproxied().map(|ports| {
+            unproxied: endpoint.proxy_settings().map(|ports| {
                 Box::new((
                     Arc::clone(ports),
                     self.compile_endpoint(&endpoint.without_proxy(), domains),
@@ -155,7 +155,7 @@ impl Engine {
             let Some(positions) = index.conditional.subjects.get(&number) else { continue };
             let policy = &*table.policies[number as usize];
             let written = policy.rules(direction).unwrap_or_default();
-            match conditional::applying((policy, written), positions, endpoint) {
+            match conditional::applying((policy, written), positions, endpoint, self.in_doubt()) {
                 None => rules.unselecting.push(number),
                 Some(applying) if policy.is_staged => {
                     let positions: Vec<u32> = applying.collect();

@@ -217,41 +217,46 @@ impl<'a> PairRules<'a> {
         let mut allowed = TransportSet::all();
         for &layer in layers {
             let of_layer = self.table.positions(layer);
-            let mut positions = matching.positions().filter(|at| of_layer.contains(at)).peekable();
-            if positions.peek().is_some() {
-                allowed = allowed.difference(&self.denied(layer, positions, named_ports));
+            let positions: Vec<u32> =
+                matching.positions().filter(|at| of_layer.contains(at)).collect();
+            let tiers = positions.chunk_by(|position, next| *next < self.table.tier_end(*position));
+            let denied = tiers.rfold(TransportSet::default(), |later, tier| {
+                self.denied(layer, tier, &later, named_ports)
+            });
+            if !denied.is_empty() {
+                allowed = allowed.difference(&denied);
             }
         }
         allowed
     }
 
-    /// What the rules at these positions of one layer deny. Each rule decides about the transports
-    /// that no earlier rule decided.
+    /// What is denied by the rules at these positions of one tier, or by the `later` tiers if it gets
+    /// there. Each rule decides about the transports that no earlier rule decided.
     fn denied(
         self,
         layer: Layer,
-        positions: impl Iterator<Item = u32>,
+        positions: &[u32],
+        later: &TransportSet,
         named_ports: &[NamedPort],
     ) -> TransportSet {
-        let mut undecided = layer.transports();
-        let (mut denied, mut passed) = (TransportSet::default(), TransportSet::default());
-        let mut tier_end = 0;
-        for position in positions {
-            if position >= tier_end {
-                undecided = undecided.union(&std::mem::take(&mut passed));
-                tier_end = self.table.tier_end(position);
-            }
-            let rule = self.table.rule(self.direction, position);
+        let (mut undecided, mut denied) = (layer.transports(), TransportSet::default());
+        for &position in positions {
+            let (rule, entry) =
+                (self.table.rule(self.direction, position), self.table.rules[position as usize]);
             let transports =
                 rule.map_or_else(TransportSet::all, |(.., rule)| rule.transports(named_ports));
-            let decided = undecided.take(&transports);
-            match self.table.rules[position as usize].action {
+            let decided = undecided.take(&match (entry.may_pass, entry.action) {
+                (false, _) => transports,
+                (true, Action::Deny) => transports.intersection(later),
+                (true, Action::Accept | Action::Pass) => transports.difference(later),
+            });
+            match entry.action {
                 Action::Accept => {}
                 Action::Deny => denied = denied.union(&decided),
-                Action::Pass => passed = passed.union(&decided),
+                Action::Pass => denied = denied.union(&decided.intersection(later)),
             }
         }
-        denied
+        if later.is_empty() { denied } else { denied.union(&undecided.intersection(later)) }
     }
 
     fn reason_at(self, position: u32) -> DecisionReason {

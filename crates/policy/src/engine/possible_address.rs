@@ -6,18 +6,12 @@ use ipnet::IpNet;
 
 use super::Engine;
 use super::rule_set::{RuleSet, RuleSetUnion};
-use crate::{Action, Direction, Endpoint, Peer, Policy, Truth};
+use crate::{Direction, Endpoint, Truth};
 
 /// The last networks that were asked for, with their rules. All such pods of a cluster have the same.
 pub(super) type RulesOfNetworks = Mutex<Option<(Arc<[IpNet]>, RuleSet)>>;
 
 impl Engine {
-    /// Compiles what the policies allow if all that is undecided turns out in favour of a connection.
-    pub fn permissive<'a>(policies: impl IntoIterator<Item = &'a Arc<Policy>>) -> Self {
-        let policies = policies.into_iter().map(|policy| Arc::new(policy.permissive()));
-        Self { is_permissive: true, ..Self::of_policies(policies) }
-    }
-
     pub(super) fn add_rules_by_possible_address(
         &self,
         union: &mut RuleSetUnion,
@@ -30,17 +24,13 @@ impl Engine {
             return;
         };
         let (table, index) = self.table(direction);
-        let in_doubt = if self.is_permissive { Action::Accept } else { Action::Deny };
         let matches = |position: &u32| {
             let Some((.., rule)) = table.rule(direction, *position) else { return false };
-            rule.peers.iter().any(|peer| {
-                let Peer::Networks { blocks, except } = peer else { return false };
-                match endpoint.may_be_in(blocks, except) {
-                    Truth::Yes => true,
-                    Truth::Maybe(_) => table.rules[*position as usize].action == in_doubt,
-                    Truth::No => false,
-                }
-            })
+            match endpoint.may_be_in(&rule.peers) {
+                Truth::Yes => true,
+                Truth::Maybe(_) => table.rules[*position as usize].action == self.in_doubt(),
+                Truth::No => false,
+            }
         };
         let mut last = index.possible_addresses.lock().unwrap_or_else(PoisonError::into_inner);
         last.take_if(|(known, _)| known != networks);

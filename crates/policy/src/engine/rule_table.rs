@@ -52,6 +52,9 @@ pub(super) struct RuleEntry {
     /// Index of the rule in its policy; `None` for a default action.
     index: Option<u32>,
     pub(super) action: Action,
+    /// Whether it stands for a Pass rule that may match. It then decides only if the later tiers
+    /// would decide the same.
+    pub(super) may_pass: bool,
 }
 
 /// A policy with the numbers of its pod selectors.

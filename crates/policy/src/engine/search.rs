@@ -82,19 +82,46 @@ impl Search<'_> {
     /// Finds the decision of the first matching rule of a layer. A Pass rule continues with the
     /// next tier.
     pub(super) fn decide(&self, layer: Layer) -> Decision {
-        let Range { start: mut from, end } = self.table.positions(layer);
+        self.decide_in(self.table.positions(layer))
+    }
+
+    fn decide_in(&self, Range { start: mut from, end }: Range<u32>) -> Decision {
         while from < end
             && let Some(position) = self.first(from).filter(|position| *position < end)
         {
-            let rule = self.table.rules[position as usize];
-            match rule.action {
-                Action::Accept => return Decision::Accepted(position),
-                Action::Deny if rule.is_default_action() => return Decision::Isolated(position),
-                Action::Deny => return Decision::Denied(position),
-                Action::Pass => from = self.table.tier_end(position),
+            if self.table.rules[position as usize].may_pass {
+                return self.decide_both_ways(position, end);
+            }
+            match self.decision_at(position) {
+                Some(decision) => return decision,
+                None => from = self.table.tier_end(position),
             }
         }
         Decision::Default
+    }
+
+    /// Continues at a Pass rule that may match. The later tiers are searched once.
+    #[cold]
+    fn decide_both_ways(&self, position: u32, end: u32) -> Decision {
+        let tier_end = self.table.tier_end(position);
+        let later = self.decide_in(tier_end..end);
+        let matching = std::iter::successors(Some(position), |last| self.first(last + 1));
+        let deciding = matching.take_while(|next| *next < tier_end).find(|next| {
+            let rule = self.table.rules[*next as usize];
+            !rule.may_pass || (rule.action == Action::Accept) == later.is_allowed()
+        });
+        deciding.and_then(|next| self.decision_at(next)).unwrap_or(later)
+    }
+
+    /// `None` for a Pass rule.
+    fn decision_at(&self, position: u32) -> Option<Decision> {
+        let rule = self.table.rules[position as usize];
+        match rule.action {
+            Action::Accept => Some(Decision::Accepted(position)),
+            Action::Deny if rule.is_default_action() => Some(Decision::Isolated(position)),
+            Action::Deny => Some(Decision::Denied(position)),
+            Action::Pass => None,
+        }
     }
 
     /// The first matching rule at this position or after it.

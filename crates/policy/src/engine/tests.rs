@@ -11,6 +11,7 @@ use crate::{Action, DecisionReason, ExplainedDecision, PodSet, Selector, Tier};
 
 mod described_endpoints;
 pub(crate) mod generate;
+mod undecided_rules;
 
 use generate::{changes, cluster, packets};
 

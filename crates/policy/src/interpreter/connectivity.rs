@@ -1,7 +1,8 @@
 //! Evaluates all ports and protocols at once. Each rule decides about those that no earlier rule
 //! decided.
 
-use crate::connectivity::TransportDecision;
+use crate::condition::Truth;
+use crate::connectivity::{TransportDecision, allowed_transports};
 use crate::direction::Direction;
 use crate::endpoint::{Endpoint, unrestricted_reason};
 use crate::explanation::{DecisionReason, RuleId};
@@ -28,6 +29,25 @@ impl Policies<'_> {
         source: &Endpoint,
         destination: &Endpoint,
     ) -> Vec<TransportDecision> {
+        self.decisions(direction, (source, destination), Action::Deny)
+    }
+
+    /// The transports of one direction that are allowed, or may be.
+    pub fn possible_transports(
+        &self,
+        direction: Direction,
+        source: &Endpoint,
+        destination: &Endpoint,
+    ) -> TransportSet {
+        allowed_transports(&self.decisions(direction, (source, destination), Action::Accept))
+    }
+
+    fn decisions(
+        &self,
+        direction: Direction,
+        (source, destination): (&Endpoint, &Endpoint),
+        in_doubt: Action,
+    ) -> Vec<TransportDecision> {
         let allow_all = |reason| {
             vec![TransportDecision { transports: TransportSet::all(), is_allowed: true, reason }]
         };
@@ -43,7 +63,8 @@ impl Policies<'_> {
         for layer in Layer::ALL {
             let policies = self.applying(layer, &query);
             if !policies.is_empty() {
-                decisions = combine(decisions, &decide_by_proxy(layer, &policies, &query));
+                decisions =
+                    combine(decisions, &decide_by_proxy(layer, &policies, &query, in_doubt));
             }
         }
         decisions
@@ -55,10 +76,12 @@ fn decide_by_proxy(
     layer: Layer,
     policies: &[&Policy],
     query: &Query<'_>,
+    in_doubt: Action,
 ) -> Vec<TransportDecision> {
     let (mut restricted, mut decided) = (layer.transports(), Vec::new());
     let [server, client] = [query.subject, query.peer].map(|end| {
-        end.unproxied().filter(|_| (layer, query.direction) == (Layer::Mesh, Direction::Ingress))
+        end.proxy_settings()
+            .filter(|_| (layer, query.direction) == (Layer::Mesh, Direction::Ingress))
     });
     if let Some(ports) = server {
         restricted = restricted.difference(&ports.inbound);
@@ -72,25 +95,42 @@ fn decide_by_proxy(
     if let Some(ports) = client {
         let peer = &query.peer.without_proxy();
         let direct = restricted.take(&ports.outbound);
-        decided.extend(decide(direct, policies, &Query { peer, ..query.clone() }));
+        decided.extend(decide(&direct, policies, &Query { peer, ..query.clone() }, in_doubt));
     }
-    decided.extend(decide(restricted, policies, query));
+    decided.extend(decide(&restricted, policies, query, in_doubt));
     decided
 }
 
+/// It begins with the last tier, since an undecided Pass rule depends on the later ones.
 fn decide(
-    undecided: TransportSet,
+    asked: &TransportSet,
     policies: &[&Policy],
     query: &Query<'_>,
+    in_doubt: Action,
 ) -> Vec<TransportDecision> {
-    let mut partition = Partition { decided: Vec::new(), undecided };
-    for tier in tiers(policies) {
+    let isolates = |tier: &&[&Policy]| {
+        in_doubt == Action::Deny
+            || tier.iter().any(|policy| policy.condition_holds(query.subject) == Truth::Yes)
+    };
+    let denial = denying_last(policies).find(isolates).map(isolated_by);
+    let last = TransportDecision {
+        transports: asked.clone(),
+        is_allowed: denial.is_none(),
+        reason: denial.unwrap_or(DecisionReason::Default),
+    };
+    tiers(policies).rfold(vec![last], |later, tier| {
+        let mut partition = Partition { decided: Vec::new(), undecided: asked.clone() };
         let mut passed = TransportSet::default();
         for (policy, index, rule) in rules(tier, query.direction) {
-            let Some(action) = rule.action_if(query.matches_endpoints(policy, rule)) else {
-                continue;
-            };
-            let transports = rule.transports(query.named_ports);
+            let matches = query.matches_endpoints(policy, rule);
+            let Some(action) = rule.action_if(matches, in_doubt) else { continue };
+            let mut transports = rule.transports(query.named_ports);
+            if rule.may_pass(matches) {
+                let differing =
+                    later.iter().filter(|next| next.is_allowed != (action == Action::Accept));
+                transports =
+                    differing.fold(transports, |rest, next| rest.difference(&next.transports));
+            }
             let rule = RuleId::applied((policy, index, rule), action);
             match rule.action {
                 Action::Accept => partition.decide(&transports, true, DecisionReason::Rule(rule)),
@@ -98,16 +138,15 @@ fn decide(
                 Action::Pass => passed = passed.union(&partition.undecided.take(&transports)),
             }
         }
-        if tier[0].tier.default_action == DefaultAction::Deny {
+        if tier[0].tier.default_action == DefaultAction::Deny && isolates(&tier) {
             partition.decide(&TransportSet::all(), false, isolated_by(tier));
         }
         partition.undecided = partition.undecided.union(&passed);
-    }
-    if let Some(tier) = denying_last(policies) {
-        partition.decide(&TransportSet::all(), false, isolated_by(tier));
-    }
-    partition.decide(&TransportSet::all(), true, DecisionReason::Default);
-    partition.decided
+        for TransportDecision { transports, is_allowed, reason } in later {
+            partition.decide(&transports, is_allowed, reason);
+        }
+        partition.decided
+    })
 }
 
 /// The decisions of two layers together, as `ExplainedDecision::and` combines single ones.

@@ -77,7 +77,9 @@ impl<'a> Query<'a> {
         let peer = if rule.effect() == RuleEffect::DeniesAll {
             Truth::Yes
         } else {
-            Truth::any(rule.peers.iter().map(|peer| self.matches_peer(peer, rule.action)))
+            // A dual-stack pod may be in the blocks of two peers together.
+            let each = rule.peers.iter().map(|peer| self.matches_peer(peer, rule.action));
+            Truth::any(each.chain([self.peer.may_be_in(&rule.peers)]))
         };
         peer.and(self.matches_subject(policy, rule))
     }
@@ -94,8 +96,8 @@ impl<'a> Query<'a> {
         let matches = match peer {
             Peer::Pods(pods) => pod.is_some_and(|pod| pods.contains(pod.selectable())),
             Peer::Nodes(selector) => self.nodes.iter().any(|labels| selector.matches(labels)),
-            Peer::Networks { blocks, except } if self.peer.lacks_address() => {
-                return self.peer.may_be_in(blocks, except);
+            Peer::Networks { .. } if self.peer.lacks_address() => {
+                return self.peer.may_be_in(std::slice::from_ref(peer));
             }
             Peer::Networks { blocks, except } => self.is_in_networks(blocks, except, action),
             Peer::Domains(patterns) => {

@@ -8,6 +8,7 @@ use netenf_policy::{
 };
 
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
+use crate::hop::doubt_about;
 use crate::hop::unproxied::as_client;
 
 /// What the policies decide about a recorded connection.
@@ -54,7 +55,7 @@ impl Monitor {
             if (has_conditions || lacks_address) && verdict.is_denied() {
                 verdict.doubt = evaluator.doubt(edge, &compiled);
             }
-            verdict
+            compiled.with_each_family(verdict)
         };
         edges.into_iter().map(verdict)
     }
@@ -107,6 +108,32 @@ impl EdgeVerdict<'_> {
 }
 
 impl CompiledEdge<'_> {
+    /// An edge does not store its address family, so its verdict is unknown if only one is allowed. The
+    /// client may have called a pod in the family that its Service lacks.
+    fn with_each_family(mut self, verdict: EdgeVerdict<'_>) -> EdgeVerdict<'_> {
+        let families = [self.source.families, self.destination.families];
+        let may_use_both =
+            families.contains(&[true; 2]) && families.iter().all(|[ipv4, ipv6]| ipv4 == ipv6);
+        if !may_use_both || verdict.is_denied() {
+            return verdict;
+        }
+        for is_ipv4 in [true, false] {
+            self.is_ipv4 = Some(is_ipv4);
+            let [egress, ingress] = Direction::BOTH.map(|direction| self.verdict(direction));
+            let mut in_force = egress.iter().chain(&ingress).filter(|side| !side.is_staged);
+            let doubt = in_force.find_map(|side| {
+                doubt_about(
+                    &side.decision,
+                    "it allows only one of IPv4 and IPv6, and the pods have both",
+                )
+            });
+            if doubt.is_some() {
+                return EdgeVerdict { egress, ingress, doubt, ..verdict };
+            }
+        }
+        verdict
+    }
+
     fn verdict(&self, direction: Direction) -> Option<SideVerdict> {
         let in_force = Layer::ALL
             .into_iter()

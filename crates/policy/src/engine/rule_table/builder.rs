@@ -43,10 +43,12 @@ struct Builder<'a> {
 }
 
 /// Builds the table of a direction. `policies` apply to it, and are in the order of evaluation.
+/// An undecided rule matches if its action is `in_doubt`.
 pub(in crate::engine) fn build(
     direction: Direction,
     policies: &[&CompiledPolicy],
     pod_selectors: usize,
+    in_doubt: Action,
 ) -> (RuleTable, SelectorIndex) {
     let mut builder = Builder {
         subjects: vec![Vec::new(); pod_selectors],
@@ -56,18 +58,23 @@ pub(in crate::engine) fn build(
     for layer in
         policies.chunk_by(|policy, next| policy.source.tier.layer == next.source.tier.layer)
     {
-        builder.add_layer(direction, layer);
+        builder.add_layer(direction, layer, in_doubt);
     }
     builder.finish()
 }
 
 impl<'a> Builder<'a> {
-    fn add_layer(&mut self, direction: Direction, policies: &[&'a CompiledPolicy]) {
+    fn add_layer(
+        &mut self,
+        direction: Direction,
+        policies: &[&'a CompiledPolicy],
+        in_doubt: Action,
+    ) {
         let mut denying_last = Vec::new();
         for tier in policies.chunk_by(|policy, next| policy.source.tier == next.source.tier) {
             let first = u32::try_from(self.table.policies.len()).unwrap_or(u32::MAX);
             for (number, policy) in (first..).zip(tier) {
-                self.add_policy(direction, number, policy);
+                self.add_policy(direction, number, policy, in_doubt);
             }
             match tier[0].source.tier.default_action {
                 DefaultAction::Pass => {}
@@ -88,14 +95,25 @@ impl<'a> Builder<'a> {
     /// Adds the position that denies for the `policies` of a tier, whose numbers begin at `first`.
     fn add_default_action(&mut self, first: u32, policies: &[&CompiledPolicy]) {
         let position = self.table.next_position();
-        self.table.rules.push(RuleEntry { policy: first, index: None, action: Action::Deny });
+        self.table.rules.push(RuleEntry {
+            policy: first,
+            index: None,
+            action: Action::Deny,
+            may_pass: false,
+        });
         self.add_catch_all(position);
         for (number, policy) in (first..).zip(policies) {
             self.add_to_subject(number, policy, position);
         }
     }
 
-    fn add_policy(&mut self, direction: Direction, number: u32, policy: &'a CompiledPolicy) {
+    fn add_policy(
+        &mut self,
+        direction: Direction,
+        number: u32,
+        policy: &'a CompiledPolicy,
+        in_doubt: Action,
+    ) {
         self.table.policies.push(policy.source.clone());
         let by_subject =
             if policy.source.tier.isolates() { &mut self.isolating } else { &mut self.passing };
@@ -110,16 +128,22 @@ impl<'a> Builder<'a> {
             (0_u32..).zip(rules).zip(&policy.peers[direction_index(direction)])
         {
             let Some(action) = rule.effective_action() else { continue };
-            // A Pass rule that only may match denies, at a position of its own.
-            let may_deny = action == Action::Pass
+            // A Pass rule that only may match has a position of its own.
+            let can_be_undecided = action == Action::Pass
                 && (is_conditional
                     || rule
                         .peers
                         .iter()
                         .any(|peer| matches!(peer, Peer::Matching(_) | Peer::Networks { .. })));
-            for action in std::iter::once(action).chain(may_deny.then_some(Action::Deny)) {
+            let undecided = can_be_undecided.then_some((in_doubt, true));
+            for (action, may_pass) in std::iter::once((action, false)).chain(undecided) {
                 let position = self.table.next_position();
-                self.table.rules.push(RuleEntry { policy: number, index: Some(index), action });
+                self.table.rules.push(RuleEntry {
+                    policy: number,
+                    index: Some(index),
+                    action,
+                    may_pass,
+                });
                 self.add_to_subject(number, policy, position);
                 if rule.effect() == RuleEffect::DeniesAll {
                     self.add_catch_all(position);
@@ -128,7 +152,7 @@ impl<'a> Builder<'a> {
                 for pod_selector in pod_selectors {
                     self.peers[*pod_selector as usize].push(position);
                 }
-                self.add_peers(direction, rule, position);
+                self.add_peers(direction, rule, position, action == in_doubt);
                 self.add_ports(rule, position);
             }
         }
@@ -152,7 +176,13 @@ impl<'a> Builder<'a> {
     }
 
     /// Adds the peers other than pod selectors.
-    fn add_peers(&mut self, direction: Direction, rule: &'a Rule, position: u32) {
+    fn add_peers(
+        &mut self,
+        direction: Direction,
+        rule: &'a Rule,
+        position: u32,
+        matches_in_doubt: bool,
+    ) {
         let mut networks: Vec<(IpNet, &[IpNet])> = Vec::new();
         for peer in &rule.peers {
             match peer {
@@ -177,8 +207,7 @@ impl<'a> Builder<'a> {
                 }
                 Peer::Entity(Entity::World) => self.world.push(position),
                 Peer::Matching(condition) => {
-                    let action = self.table.rules[position as usize].action;
-                    self.conditional.add_peer(condition, position, action);
+                    self.conditional.add_peer(condition, position, matches_in_doubt);
                 }
                 Peer::Pods(_) | Peer::Domains(_) | Peer::Unknown => {}
             }

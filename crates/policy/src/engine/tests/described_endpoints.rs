@@ -89,19 +89,30 @@ proptest! {
     }
 
     #[test]
-    fn permissive_policies_allow_what_is_allowed_or_unknown(
+    fn a_permissive_engine_allows_exactly_what_is_allowed_or_unknown(
         written in vec(conditional_policy(), 1..6),
         pairs in vec((endpoint(), endpoint()), 6),
         packets in packets(),
     ) {
-        let permissive: Vec<_> = written.iter().map(Policy::permissive).collect();
-        let [written, permissive] = [&written, &permissive].map(Policies::new);
+        let engine = Engine::permissive(written.into_iter().map(Into::into));
+        let written = Policies::new(engine.cluster().policies.values().map(|policy| &**policy));
         for ((source, destination), packet) in pairs.into_iter().zip(packets) {
-            let Transport::Port(protocol, port) = packet.transport else { continue };
+            let Transport::Port(protocol, port @ 1..) = packet.transport else { continue };
             let connection = Connection { source, destination, protocol, port };
-            let may_work = written.explain(&connection).is_allowed() || written.doubt(&connection).is_some();
-            prop_assert!(!may_work || permissive.explain(&connection).is_allowed());
-            prop_assert_eq!(permissive.doubt(&connection), None);
+            let Connection { source, destination, .. } = &connection;
+            let [from, to] = [source, destination].map(|end| engine.compile_endpoint(end, &engine.cluster().dns));
+            for direction in Direction::BOTH {
+                if unrestricted_reason(direction, source, destination).is_some() {
+                    continue;
+                }
+                let may_work = written.explain_direction(direction, &connection).is_allowed
+                    || written.doubt_in(&[direction], &connection).is_some();
+                let (rules, ports) = (engine.between(direction, &from, &to), destination.named_ports());
+                prop_assert_eq!(rules.allows(packet.transport, ports), may_work);
+                let possible = written.possible_transports(direction, source, destination);
+                prop_assert_eq!(possible.contains(packet.transport), may_work);
+                prop_assert_eq!(rules.allowed_transports(ports), possible);
+            }
         }
     }
 

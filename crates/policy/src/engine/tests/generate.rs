@@ -206,9 +206,10 @@ pub(super) fn endpoint() -> impl Strategy<Value = Endpoint> {
     };
     let traits = (option::weighted(0.3, (ports(), ports())), option::of(address()));
     let pod = (pod, traits).prop_map(|(mut pod, (unproxied, neighbor))| {
-        pod.traits.unproxied =
-            unproxied.map(|(inbound, outbound)| crate::UnproxiedPorts { inbound, outbound }.into());
-        pod.traits.mesh = pod.traits.unproxied.as_ref().map(|_| crate::MeshMode::Sidecar);
+        pod.traits.proxy_settings = unproxied.map(|(inbound, outbound)| {
+            crate::ProxySettings { inbound, outbound, ..Default::default() }.into()
+        });
+        pod.traits.mesh = pod.traits.proxy_settings.as_ref().map(|_| crate::MeshMode::Sidecar);
         let network = neighbor.map(|address| ipnet::IpNet::new_assert(address, 16).trunc());
         pod.traits.possible_networks =
             network.filter(|_| pod.addresses.is_empty()).map(|network| [network].into());
