@@ -212,15 +212,7 @@ pub(crate) fn opaque_ports(server: &Endpoint) -> TransportSet {
     server
         .proxy_settings()
         .and_then(|proxy| proxy.opaque.clone())
-        .unwrap_or_else(|| tcp(&LINKERD_OPAQUE_PORTS))
-}
-
-pub(crate) fn tcp(ports: &[u16]) -> TransportSet {
-    let mut set = TransportSet::default();
-    for &port in ports {
-        set.insert(Protocol::Tcp, port..=port);
-    }
-    set
+        .unwrap_or_else(|| TransportSet::tcp(LINKERD_OPAQUE_PORTS))
 }
 
 /// A doubt that names what denies; `None` if the decision allows.

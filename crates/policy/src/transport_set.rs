@@ -22,6 +22,15 @@ pub struct TransportSet {
 }
 
 impl TransportSet {
+    /// These TCP ports.
+    pub fn tcp(ports: impl IntoIterator<Item = u16>) -> Self {
+        let mut set = Self::default();
+        for port in ports {
+            set.insert(Protocol::Tcp, port..=port);
+        }
+        set
+    }
+
     /// All ports and protocols.
     pub fn all() -> Self {
         let mut all = Self { other: true, ..Self::default() };

@@ -1,6 +1,7 @@
 //! The servers that the injected proxy of a mesh must reach before its pod starts.
 
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::mesh::{LINKERD_COMPONENT_LABEL, linkerd_namespace};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Labels, MeshMode, PodEndpoint, Protocol};
 
@@ -8,8 +9,6 @@ use crate::endpoint::endpoint_name;
 use crate::reachability::Reachability;
 
 const ISTIO_REVISION: &str = "istio.io/rev";
-const LINKERD_COMPONENT: &str = "linkerd.io/control-plane-component";
-const LINKERD_NAMESPACE: &str = "linkerd.io/control-plane-ns";
 
 /// Pods of a control plane, and the TCP port on which proxies call them.
 #[derive(Debug, Clone)]
@@ -30,7 +29,7 @@ pub(crate) struct ControlPlanes<'a> {
 impl<'a> ControlPlanes<'a> {
     pub(crate) fn new(index: &'a Index) -> Self {
         let is_part = |labels: Labels| {
-            labels.value("app") == Some("istiod") || labels.value(LINKERD_COMPONENT).is_some()
+            labels.value("app") == Some("istiod") || labels.value(LINKERD_COMPONENT_LABEL).is_some()
         };
         let workloads =
             index.top_workloads().filter(|workload| index.labels(workload).is_some_and(is_part));
@@ -66,13 +65,14 @@ impl<'a> ControlPlanes<'a> {
             }
             return vec![istiod];
         }
-        let Some(namespace) = pod.labels.value(LINKERD_NAMESPACE) else { return Vec::new() };
+        let Some(namespace) = linkerd_namespace(&pod.labels) else { return Vec::new() };
         let parts = [
             ("linkerd-identity", "identity", 8080),
             ("linkerd-destination", "destination", 8086),
             ("linkerd-policy", "destination", 8090),
         ];
-        let find = |(name, part, port)| self.find(name, (LINKERD_COMPONENT, part), namespace, port);
+        let find =
+            |(name, part, port)| self.find(name, (LINKERD_COMPONENT_LABEL, part), namespace, port);
         parts.into_iter().map(find).collect()
     }
 

@@ -396,11 +396,18 @@ impl SideDecision<'_> {
 
     /// A policy of the tier at whose end the edge is denied, if that comes before the tier of `own`.
     fn isolating_before(self, own: &Policy) -> Option<Arc<Policy>> {
-        let mut earlier = self.rules.isolating().filter(|other| {
-            (other.tier.layer, other.tier.default_action) == (own.tier.layer, DefaultAction::Deny)
-                && other.tier.order < own.tier.order
-        });
-        earlier.find(|other| matches!(self.describe().reason, DecisionReason::Isolated(objects) if objects.contains(&other.object.whole()))).cloned()
+        let mut earlier = self
+            .rules
+            .isolating()
+            .filter(|other| {
+                (other.tier.layer, other.tier.default_action)
+                    == (own.tier.layer, DefaultAction::Deny)
+                    && other.tier.order < own.tier.order
+            })
+            .peekable();
+        earlier.peek()?;
+        let DecisionReason::Isolated(objects) = self.describe().reason else { return None };
+        earlier.find(|other| objects.contains(&other.object.whole())).cloned()
     }
 
     /// The rule that denies; `None` if only the isolation does.

@@ -4,7 +4,7 @@ use netenf_learn::mesh::Tunnel;
 use netenf_policy::{Endpoint, Layer, PairRules, Protocol, Transport, TransportSet};
 
 use super::{AllowedTransports, Undecided};
-use crate::hop::{opaque_ports, tcp};
+use crate::hop::opaque_ports;
 
 /// What one direction allows with recent versions of Linkerd, and with older ones.
 pub(super) fn allowed(
@@ -31,12 +31,11 @@ pub(super) fn allowed(
     };
     let mut all = TransportSet::default();
     all.insert(Protocol::Tcp, 0..=u16::MAX);
-    let allowed = carrying(&all.difference(&tcp(tunnel.proxy_ports())));
+    let of_proxy = TransportSet::tcp(tunnel.proxy_ports().iter().copied());
+    let allowed = carrying(&all.difference(&of_proxy));
     match tunnel {
         Tunnel::Ambient => [allowed.clone(), allowed],
-        Tunnel::Linkerd => {
-            [allowed, carrying(&opaque_ports(server).difference(&tcp(tunnel.proxy_ports())))]
-        }
+        Tunnel::Linkerd => [allowed, carrying(&opaque_ports(server).difference(&of_proxy))],
     }
 }
 

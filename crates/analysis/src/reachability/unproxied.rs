@@ -8,7 +8,6 @@ use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Protocol, Transport, TransportSet};
 
 use super::{AllowedTransports, ClassifiedWorkload, EquivalenceClass, Reachability};
-use crate::hop::tcp;
 use crate::hop::unproxied::{Target, may_skip_proxy, outbound_ports, with_outbound_ports};
 
 /// What clients call to reach the pods of a workload.
@@ -82,7 +81,7 @@ impl Reachability {
         targets.services.iter().fold(direct, |allowed, (target, port)| {
             let callers = clients.iter().flat_map(EquivalenceClass::endpoints).map(|client| {
                 let skipping = if target.skips_proxy_of(client) {
-                    tcp(&[*port])
+                    TransportSet::tcp([*port])
                 } else {
                     TransportSet::default()
                 };
@@ -91,7 +90,7 @@ impl Reachability {
             let through = self
                 .allowed_between(&self.equivalence_classes(&callers.collect::<Vec<_>>()), servers);
             allowed.combine(
-                &through.combine(&tcp(&[*port]).into(), TransportSet::intersection),
+                &through.combine(&TransportSet::tcp([*port]).into(), TransportSet::intersection),
                 TransportSet::union,
             )
         })

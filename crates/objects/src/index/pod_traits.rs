@@ -201,12 +201,10 @@ impl Index {
         if !has_sidecar {
             linkerd_namespace(&pod.labels)?;
             // Proxies call their control plane on its own ports, without a tunnel.
-            let mut inbound = TransportSet::default();
-            for (component, port) in LINKERD_CONTROL_PLANE {
-                if pod.labels.value(LINKERD_COMPONENT_LABEL) == Some(component) {
-                    inbound.insert(Protocol::Tcp, port..=port);
-                }
-            }
+            let component = pod.labels.value(LINKERD_COMPONENT_LABEL);
+            let served =
+                LINKERD_CONTROL_PLANE.into_iter().filter(|(name, _)| component == Some(name));
+            let inbound = TransportSet::tcp(served.map(|(_, port)| port));
             if !inbound.is_empty() {
                 return Some(ProxySettings { inbound, ..ProxySettings::default() }.into());
             }

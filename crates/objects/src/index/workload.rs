@@ -194,7 +194,6 @@ impl Index {
         self.unregister_object(kind, key);
         self.cron_periods.remove(&workload);
         self.workloads.remove(&workload);
-        self.update_mesh_workloads(&workload);
         self.rebuild_inferred(&workload);
         workload
     }

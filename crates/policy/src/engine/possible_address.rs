@@ -8,7 +8,8 @@ use super::Engine;
 use super::rule_set::{RuleSet, RuleSetUnion};
 use crate::{Direction, Endpoint, Truth};
 
-/// The last networks that were asked for, with their rules. All such pods of a cluster have the same.
+/// The last networks that were asked for, with their rules. All such pods of a cluster have the same,
+/// unless a Service limits them to one address family.
 pub(super) type RulesOfNetworks = Mutex<Option<(Arc<[IpNet]>, RuleSet)>>;
 
 impl Engine {

@@ -170,13 +170,14 @@ impl WrittenRule {
             );
             for (port, pods) in &enforcers.opaque_ports {
                 add(
-                    &all.on(&tcp([*port])),
+                    &all.on(&TransportSet::tcp([*port])),
                     on_envoy(Condition::any(pods.clone())),
                     std::convert::identity,
                 );
             }
         }
-        let undeclared = all_tcp().difference(&tcp(enforcers.opaque_ports.keys().copied()));
+        let undeclared =
+            all_tcp().difference(&TransportSet::tcp(enforcers.opaque_ports.keys().copied()));
         let on_http_ports: [(Matched, Adapt); 2] = [
             (self.matched(|clause| !clause.has_http), std::convert::identity),
             (all, for_requests),
@@ -185,7 +186,7 @@ impl WrittenRule {
             add(&matched.on(&undeclared), enforcers.envoy.clone(), adapt);
             for (port, pods) in &enforcers.opaque_ports {
                 add(
-                    &matched.on(&tcp([*port])),
+                    &matched.on(&TransportSet::tcp([*port])),
                     on_envoy(Condition::any(pods.clone()).negated()),
                     adapt,
                 );
@@ -307,15 +308,8 @@ fn ports(parent: &Field<'_>, names: [&str; 2]) -> Result<TransportSet, Problem> 
         parent.list(name)?.iter().map(number).collect()
     };
     let (included, excluded) = (read(names[0])?, read(names[1])?);
-    Ok(if included.is_empty() { all_tcp() } else { tcp(included) }.difference(&tcp(excluded)))
-}
-
-fn tcp(ports: impl IntoIterator<Item = u16>) -> TransportSet {
-    let mut set = TransportSet::default();
-    for port in ports {
-        set.insert(Protocol::Tcp, port..=port);
-    }
-    set
+    Ok(if included.is_empty() { all_tcp() } else { TransportSet::tcp(included) }
+        .difference(&TransportSet::tcp(excluded)))
 }
 
 fn all_tcp() -> TransportSet {
