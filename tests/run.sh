@@ -178,9 +178,7 @@ beside_nodes() {
 
 with_api_servers() {
   has cluster || return 0
-  # These limit the time of a start, so no other test starts a control plane meanwhile.
-  run_tests '/cluster$' starts control_plane_lifetime::
-  run_tests '/cluster$' '' --test-threads=8 --skip control_plane_lifetime::
+  run_tests '/cluster$' '' --test-threads=8
 }
 
 # The two largest suites at once are no faster on two cores, and miss their time limits.

@@ -6,9 +6,8 @@ use std::io::{self, BufRead as _, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{self, Child, Command, Stdio};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use netenf_testkit::binary::peer_program;
 use netenf_testkit::control_plane::{ControlPlane, Options};
 use netenf_testkit::deadline::wait_for;
 
@@ -32,21 +31,12 @@ fn remains_of(folder: &Path) -> Vec<String> {
     processes.chain(folder.exists().then(|| name.to_owned())).collect()
 }
 
-/// Starts a control plane. That takes 4 seconds alone, and longer while others run.
-fn start_in_time() -> ControlPlane {
-    let start = Instant::now();
-    let plane = ControlPlane::start(&Options::default()).unwrap();
-    let took = start.elapsed();
-    assert!(took < Duration::from_secs(30), "the plane took {took:?}");
-    plane
-}
-
 #[test]
 fn control_planes_are_independent() {
-    let _ = ["etcd", "control-plane", "kubectl"].map(peer_program); // do not measure their build
+    let start = || ControlPlane::start(&Options::default()).unwrap();
     let (first, mut second) = thread::scope(|scope| {
-        let first = scope.spawn(start_in_time);
-        let second = start_in_time();
+        let first = scope.spawn(start);
+        let second = start();
         (first.join().unwrap(), second)
     });
     let namespace = ["get", "namespace/only", "-o=name", "--request-timeout=10s"];

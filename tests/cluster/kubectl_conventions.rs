@@ -6,12 +6,14 @@ use std::os::unix::fs::symlink;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 use std::sync::LazyLock;
-use std::time::{Duration, Instant};
+use std::thread;
 
 use netenf_testkit::binary::{peer_program, workspace_program};
+use netenf_testkit::deadline::wait_for;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
+use crate::kubectl::TIMEOUT;
 use crate::{admin, apply, create_namespace, repository};
 
 const FORMATS: &[&str] = &[
@@ -148,9 +150,11 @@ fn completion_neither_prompts_nor_waits_for_a_silent_server() {
         "users": [{"name": "test", "user": {"exec": login}}],
     });
     let home = Home::new(&kubeconfig.to_string());
-    let start = Instant::now();
-    let output = home.kubectl("__complete netenf get ", &[]);
-    assert!(start.elapsed() < Duration::from_secs(15), "{:?}", start.elapsed());
+    let completion =
+        thread::spawn(|| (home.kubectl("__complete netenf get --request-timeout=1h ", &[]), home));
+    wait_for(TIMEOUT, "the completion ends", || Ok(completion.is_finished().then_some(())))
+        .unwrap();
+    let (output, home) = completion.join().unwrap();
     assert_eq!(output.stdout, b":4\n");
     assert!(!String::from_utf8_lossy(&output.stderr).contains("Password"), "{output:?}");
     let request = fs::read_to_string(home.0.path().join("request")).unwrap();

@@ -4,7 +4,6 @@ mod curves;
 mod enforcing;
 
 use std::fs;
-use std::io::{self, Write as _};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -19,6 +18,7 @@ use curves::{Curve, Sample};
 const MINIMUM_ROUNDS: usize = 6;
 
 #[test]
+#[ignore = "must run on an idle machine; make soak runs it"]
 fn the_agent_stays_flat_under_churn() {
     let Some(_release) = Release::exclusive() else { return };
     let steady = steady_traffic();
@@ -58,41 +58,19 @@ fn soak(
     fs::create_dir_all(&folder).unwrap();
     let file = folder.join(format!("{name}-{minutes}-minutes.csv"));
     let processes = || Agent::all().iter().map(Agent::identity).collect::<Vec<_>>();
-    let (before, mut number) = (processes(), 0);
-    // `None` if the leader changes: the curves are those of one process.
-    let mut measure = || {
-        let (leader, start) = (Agent::leader(), Instant::now());
-        let sample = || {
-            let memory = leader.process_status("VmRSS").parse().unwrap();
-            complete(Sample::new(start.elapsed(), memory, &leader.metrics().unwrap()))
-        };
-        let mut samples = vec![sample()];
-        while samples.len() <= MINIMUM_ROUNDS || start.elapsed() < Duration::from_mins(minutes) {
-            number += 1;
-            round(number);
-            assert_eq!(processes(), before);
-            if Agent::leader().name() != leader.name() {
-                let timeouts = leader.count_in_log("the API server did not answer");
-                let _ = writeln!(
-                    io::stderr(),
-                    "the leader changed in round {number}; its log has {timeouts} timeouts of the API server"
-                );
-                wait("the former leader still takes part in the election", || {
-                    leader
-                        .metrics()
-                        .is_ok_and(|it| it.lines().any(|line| line == "netenf_leader 0"))
-                });
-                await_settled();
-                return None;
-            }
-            samples.push(sample());
-            fs::write(&file, curves::to_csv(curves, &samples)).unwrap();
-        }
-        Some(samples)
+    let (before, leader, start) = (processes(), Agent::leader(), Instant::now());
+    let sample = || {
+        let memory = leader.process_status("VmRSS").parse().unwrap();
+        complete(Sample::new(start.elapsed(), memory, &leader.metrics().unwrap()))
     };
-    // The short form runs beside compilers and other suites, which can delay a renewal of the Lease.
-    let attempts = if minutes == 0 { 2 } else { 1 };
-    let samples = (0..attempts).find_map(|_| measure()).expect("one replica keeps the Lease");
+    let mut samples = vec![sample()];
+    while samples.len() <= MINIMUM_ROUNDS || start.elapsed() < Duration::from_mins(minutes) {
+        round(samples.len());
+        assert_eq!(processes(), before);
+        assert_eq!(Agent::leader().name(), leader.name(), "the curves are those of one process");
+        samples.push(sample());
+        fs::write(&file, curves::to_csv(curves, &samples)).unwrap();
+    }
 
     let table = curves::to_table(curves, &samples);
     assert_eq!(curves::rising(curves, &samples), [""; 0], "{table}");

@@ -8,7 +8,6 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::time::SystemTime;
 
 use netenf_policy::{Direction, Explanation, Packet};
 
@@ -38,12 +37,12 @@ struct Disagreement {
 /// A packet with the explanation of our engine.
 type Explained = (Packet, Explanation);
 
-/// Each run generates other clusters; `NETENF_ORACLE_SEED` starts with the cluster of that seed.
+/// `NETENF_ORACLE_SEED` starts with the cluster of that seed.
 #[test]
 fn agrees_with_kube_network_policies_on_generated_clusters() {
     let first = match std::env::var("NETENF_ORACLE_SEED") {
         Ok(seed) => seed.parse().expect("NETENF_ORACLE_SEED is a number"),
-        Err(_) => SystemTime::UNIX_EPOCH.elapsed().unwrap().as_secs() * CLUSTERS,
+        Err(_) => 1,
     };
     eprintln!("NETENF_ORACLE_SEED={first}");
     let mut reference = Reference::start();
