@@ -7,6 +7,7 @@ use netenf_analysis::error::{Hint, QueryError, QueryErrorKind};
 use netenf_client::ClientError;
 use netenf_derive::NoEnforcer;
 use netenf_flows::{Content, Format, ReplayError};
+use netenf_loader::{InputErrorKind, LoadError};
 use netenf_proposals::lifecycle::Refusal;
 use netenf_store::StoreError;
 use netenf_workflow::{Level, RequestError, UserMessage};
@@ -164,6 +165,22 @@ impl From<ClientError> for CommandError {
                 .with_hint("add --dir DIR, or set NETENF_DIR or KUBECONFIG");
         }
         Self::failed(error.to_string()).with_hint(error.next_step())
+    }
+}
+
+impl From<LoadError> for CommandError {
+    fn from(error: LoadError) -> Self {
+        let error = match error {
+            LoadError::Cluster(error) => return error.into(),
+            LoadError::Input(error) => error,
+        };
+        let exit = match error.kind {
+            InputErrorKind::Usage => Exit::Usage,
+            InputErrorKind::Unreadable => Exit::Failed,
+            InputErrorKind::NoWorkloads => Exit::Negative,
+        };
+        let (causes, hints) = (causes(&error), Vec::from_iter(error.hint));
+        Self(Box::new(Failure { exit, message: error.message, causes, hints }))
     }
 }
 

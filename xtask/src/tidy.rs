@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 29] = [
+pub const ALLOWED: [(&str, &[&str]); 30] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -79,6 +79,19 @@ pub const ALLOWED: [(&str, &[&str]); 29] = [
         "netenf-tui",
         &["netenf-analysis", "netenf-api", "netenf-policy", "netenf-proposals", "netenf-workflow"],
     ),
+    (
+        "netenf-loader",
+        &[
+            "netenf-api",
+            "netenf-client",
+            "netenf-derive",
+            "netenf-input",
+            "netenf-learn",
+            "netenf-objects",
+            "netenf-overview",
+            "netenf-policy",
+        ],
+    ),
     ("netenf-telemetry", &["netenf-api", "netenf-tls"]),
     (
         "netenf-agent",
@@ -122,6 +135,7 @@ pub const ALLOWED: [(&str, &[&str]); 29] = [
             "netenf-flows",
             "netenf-input",
             "netenf-learn",
+            "netenf-loader",
             "netenf-map",
             "netenf-objects",
             "netenf-overview",

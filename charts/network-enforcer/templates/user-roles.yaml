@@ -38,13 +38,8 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 {{ include "netenf.clusterMetadata" (list . "cluster-reader") }}
 rules:
-- {apiGroups: [''], resources: [namespaces, nodes, pods, serviceaccounts, services], verbs: [list]}
 - {apiGroups: [''], resources: [configmaps], resourceNames: [amazon-vpc-cni, cilium-config, istio], verbs: [list]}
-- {apiGroups: [apps], resources: [daemonsets, deployments, replicasets, statefulsets], verbs: [list]}
-- {apiGroups: [batch], resources: [cronjobs, jobs], verbs: [list]}
-- {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
-- {apiGroups: [networking.k8s.io], resources: [networkpolicies], verbs: [list]}
-{{ .Files.Get "generated/policy-reader-rules.yaml" | fromYamlArray | toYaml }}
+{{ .Files.Get "generated/cluster-reader-rules.yaml" | fromYamlArray | toYaml }}
 - {apiGroups: [networkenforcer.kubewarden.io], resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals], verbs: [list]}
 {{- $policy := list . "promotion-rights" }}
 {{- $hint := print "ask for the ClusterRole " (include "netenf.name" (list . "promoter")) }}

@@ -103,7 +103,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(netenf_client::ClientError::NoCluster.into());
     };
     let mut inputs = args.input.read(namespace, Detail::All)?;
-    inputs.fetch(cluster, namespace)?;
+    inputs.fetch(cluster)?;
     let derivation = args.input.derive(&inputs, None)?;
     args.input.check_internet(&derivation)?;
     summary::report_errors(&derivation);

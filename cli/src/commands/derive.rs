@@ -143,14 +143,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let namespace =
         live.as_ref().unwrap_or(global).namespace.clone().unwrap_or_else(|| "default".to_owned());
     let mut inputs = args.input.read(&namespace, Detail::Declared)?;
-    inputs.read_state(&args.cluster_state, &namespace)?;
+    inputs.read_state(&args.cluster_state)?;
     if let Some(cluster) = live.as_ref().and_then(|live| live.cluster.as_ref()) {
         if is_running {
             let secrets = if args.read_secrets { Secrets::Read } else { Secrets::Skip };
             let selected = (!global.all_namespaces).then_some(&*namespace);
             args.input.add_running(&mut inputs, cluster, selected, secrets)?;
         }
-        inputs.fetch(cluster, &namespace)?;
+        inputs.fetch(cluster)?;
     }
     match args.input.derive(&inputs, args.against.as_ref().map(|_| audit::ANY_ENFORCER)) {
         Ok(derivation) => return args.finish(global, live.as_ref(), &derivation, &inputs),
@@ -161,8 +161,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Err(ClientError::NoCluster) => return Err(NoEnforcer::NotFound.into()),
         other => other?,
     };
-    inputs.fetch(&cluster, &namespace).map_err(|error| {
-        error.with_hint("or name the network plugin with --enforcer, which needs no cluster")
+    inputs.fetch(&cluster).map_err(|error| {
+        CommandError::from(error)
+            .with_hint("or name the network plugin with --enforcer, which needs no cluster")
     })?;
     live = Some(GlobalArgs { cluster: Some(cluster), dir: None, ..global.clone() });
     args.finish(global, live.as_ref(), &args.input.derive(&inputs, None)?, &inputs)

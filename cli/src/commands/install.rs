@@ -247,7 +247,7 @@ fn cannot_unpack(error: io::Error) -> CommandError {
 fn warn_of_other_enforcer(cluster: &Connection) {
     let mut objects = Vec::new();
     // The node agents check this again, so a failure changes nothing.
-    let _ = cluster.list_in(None, &[("daemonsets", &["apps/v1"])], |list| {
+    let _ = cluster.list_resource("apps/v1", "daemonsets", None, |list| {
         objects.extend(parse_objects("", list).0);
     });
     if let Some(Plugin { title, .. }) =

@@ -61,7 +61,7 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let inventory = Inventory::read(&args.input, &args.flows, global, Declaring::All)?;
+    let inventory = Inventory::read(&args.input, &args.flows, global, Declaring::Once)?;
     let mut overview = inventory.analyze(netenf_overview::map)?;
     overview.notes.extend(undrawn_note(&inventory));
     for text in overview.unread.iter().take(WARNINGS) {

@@ -1,72 +1,24 @@
-//! Reads Kubernetes objects from files, folders, standard input and a cluster.
+//! Loads objects for a command, and reports their problems.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::io::BufRead;
-use std::path::{Path, PathBuf};
+use netenf_client::Connection;
+use netenf_loader::{ClusterObjects, Request, StateArgs};
+use netenf_objects::{Diagnostic, Index};
+use netenf_workflow::{Level, UserMessage};
 
-use k8s_openapi::api::networking::v1::NetworkPolicy;
-use netenf_api::Backend;
-use netenf_client::{Connection, ListedResource};
-use netenf_derive::declared::Declarations;
-use netenf_input::Input;
-use netenf_objects::enforcer::Enforcer;
-use netenf_objects::index::Served;
-use netenf_objects::object::{Detail, Entry, read_objects, read_with_declared};
-use netenf_objects::platform::AUTO_MODE_SETTINGS;
-use netenf_objects::translation::UnsupportedPolicy;
-use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind, Scope};
-use netenf_objects::{Diagnostic, Index, Object};
-use netenf_policy::PolicyObject;
-use netenf_workflow::UserMessage;
-
-use super::object_files::read_files;
-use super::object_source::{self, Origin};
-use super::renderer::{Renderer, require_rendered};
-use super::repository::{RepositoryArgs, is_folder};
-use super::state_args::StateArgs;
 use crate::error::CommandError;
-use crate::output::Reporter;
+use crate::output::{Reporter, escaped, report};
 
-/// The command that prints all cluster objects that learning uses.
-pub(crate) const GET_STATE: &str =
-    "kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml";
-
-/// The location of problems with the objects of a cluster.
-const CLUSTER: &str = "the cluster";
-
-/// More bytes than a list without objects has.
-const MAX_EMPTY_LIST: usize = 512;
-
-/// The objects of files, folders and standard input.
-#[derive(Debug, Default)]
-pub(super) struct ClusterObjects {
-    /// All objects.
-    pub(super) index: Index,
-    /// The objects that are or may be policies, in the order in which they were read. The rules of
-    /// NetworkPolicies are only in the index.
-    pub(super) policies: Vec<Object>,
-    /// Problems, in the order of the files.
-    pub(super) diagnostics: Vec<Diagnostic>,
-    /// Whether the user may not list some objects of the cluster.
-    pub(super) is_incomplete: bool,
-    /// The objects that may declare connections, if they are wanted.
-    pub(super) declarations: Option<Declarations>,
-    /// The files and annotations of policies and Namespaces, if they are wanted.
-    pub(super) origins: Option<Vec<Origin>>,
-    /// How many of the policies are from the cluster or `--cluster-state`.
-    pub(super) policies_of_state: usize,
-    /// What was skipped or cannot be seen.
-    pub(super) notes: Vec<String>,
-    /// The namespaces into which a repository deploys from elsewhere.
-    unrendered: BTreeSet<String>,
-    /// The positions in `policies` of the objects of Flux and Argo CD that a repository accounts for.
-    followed: BTreeSet<usize>,
-    count: usize,
-    /// The file of each policy of a network plugin or mesh.
-    files: BTreeMap<PolicyObject, String>,
+/// Asks for the objects of `state`, or without files for those of `cluster`.
+pub(super) fn request<'a>(
+    state: &'a StateArgs,
+    cluster: Option<&'a Connection>,
+    namespace: Option<&'a str>,
+) -> Request<'a> {
+    let cluster = cluster.filter(|_| !state.has_files());
+    Request { cluster, state, files: &[], namespace, report: report_escaped }
 }
 
-/// Reads the objects of `state`, or without files those of `cluster`, and reports their problems.
+/// Reads the objects of [`request`], and reports their problems.
 pub(crate) fn read_index(
     state: &StateArgs,
     cluster: Option<&Connection>,
@@ -74,380 +26,23 @@ pub(crate) fn read_index(
     reporter: &Reporter,
 ) -> Result<Index, CommandError> {
     let mut objects = ClusterObjects::default();
-    objects.load(cluster.filter(|_| !state.has_files()), (state, &[]), namespace)?;
-    Ok(objects.into_index(reporter))
+    objects.load(request(state, cluster, namespace))?;
+    Ok(into_index(objects, reporter))
 }
 
-// === impl ClusterObjects ===
-
-impl ClusterObjects {
-    /// Adds the objects of the cluster, of `--cluster-state`, of `files` and of the renderers. Later
-    /// ones replace earlier ones.
-    pub(super) fn load(
-        &mut self,
-        cluster: Option<&Connection>,
-        (state, files): (&StateArgs, &[PathBuf]),
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
-        if let Some(cluster) = cluster {
-            self.fetch(cluster, namespace)?;
-        }
-        let repository = Some(&state.rendered.repository);
-        self.read(
-            &state.cluster_state,
-            ("--cluster-state", repository.filter(|args| args.is_given())),
-            namespace,
-        )?;
-        self.policies_of_state = self.policies.len();
-        let renderers = state.rendered.renderers(namespace.unwrap_or("default"));
-        if !files.is_empty() || !renderers.is_empty() {
-            let deployed = self.index.deployed();
-            self.read(files, ("--filename", repository), namespace)?;
-            self.render(renderers, namespace)?;
-            self.index.roll_out(deployed);
-        }
-        if let (Some(plugin), Enforcer::Absent { why }) =
-            (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))
-        {
-            self.diagnostics.push(Diagnostic::new(
-                "--enforcer",
-                format!(
-                    "assuming that {} enforces the policies, although {why}; check the flag",
-                    plugin.title
-                ),
-            ));
-        }
-        self.index.assume(state.enforcer, state.cluster_domain.as_deref());
-        Ok(())
-    }
-
-    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
-    fn fetch(&mut self, cluster: &Connection, namespace: Option<&str>) -> Result<(), CommandError> {
-        let mut forbidden =
-            cluster.list_objects(namespace, policy_resources(), |list| self.add_list(list))?;
-        self.is_incomplete = !forbidden.is_empty();
-        self.index.set_node_resolvers(cluster.node_resolvers());
-        forbidden.extend(self.fetch_referenced(cluster)?);
-        if !forbidden.is_empty() {
-            let message = format!(
-                "you may not list all {}; ask for the chart's ClusterRole that ends with -cluster-reader",
-                forbidden.join(", ")
-            );
-            self.diagnostics.insert(0, Diagnostic::new(CLUSTER, message));
-        }
-        Ok(())
-    }
-
-    /// Adds the settings of Cilium and Istio, and the service accounts, as far as policies depend on
-    /// them. Returns what the user may not list.
-    fn fetch_referenced(
-        &mut self,
-        cluster: &Connection,
-    ) -> Result<Vec<&'static str>, CommandError> {
-        let mut forbidden = Vec::new();
-        if self.index.is_for_cilium()
-            && !cluster.list_config_maps_named(None, CILIUM_SETTINGS, |list| self.add_list(list))?
-        {
-            forbidden.push("configmaps named cilium-config");
-        }
-        if self.index.needs_auto_mode_settings() {
-            // Without it, the enforcer is reported as unknown.
-            cluster.list_config_maps_named(Some("kube-system"), AUTO_MODE_SETTINGS, |list| {
-                self.add_list(list);
-            })?;
-        }
-        let namespaces: Vec<String> =
-            self.index.istiod_namespaces().into_iter().map(str::to_owned).collect();
-        for namespace in &namespaces {
-            let add = |list: &str| self.add_list(list);
-            if !cluster.list_config_maps_named(Some(namespace), "istio", add)? {
-                forbidden.push("configmaps named istio");
-            }
-        }
-        if self.index.needs_service_accounts()
-            && !cluster.list_service_accounts(|list| self.add_list(list))?
-        {
-            forbidden.push("serviceaccounts");
-        }
-        forbidden.dedup();
-        Ok(forbidden)
-    }
-
-    fn add_list(&mut self, list: &str) {
-        // Only an empty list is short, and it still shows that its kind is served.
-        let empty = Some(list)
-            .filter(|list| list.len() < MAX_EMPTY_LIST)
-            .and_then(|list| list.parse::<serde_json::Value>().ok());
-        if let Some(kind) =
-            empty.and_then(|list| PolicyKind::named(list["kind"].as_str()?.strip_suffix("List")?))
-        {
-            self.index.set_served(kind, Served::Yes);
-        }
-
-        // Reading from memory does not fail.
-        drop(self.read_objects(CLUSTER, &mut list.as_bytes(), None));
-    }
-
-    /// Adds the objects of `paths`, which are the values of `flag`. A folder is read with its
-    /// subfolders or as a `repository`, and `-` is standard input. Objects without a namespace belong to `namespace`.
-    pub(super) fn read(
-        &mut self,
-        paths: &[PathBuf],
-        (flag, repository): (&str, Option<&RepositoryArgs>),
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
-        let (count, known) = (self.count, self.diagnostics.len());
-        for path in paths {
-            match repository.filter(|_| is_folder(path)) {
-                Some(args) => self.read_repository(path, args, namespace)?,
-                None => self.read_path(path, flag, namespace)?,
-            }
-        }
-        if self.count > count || paths.is_empty() {
-            return Ok(());
-        }
-        let first = match self.diagnostics.get(known) {
-            Some(one) => format!("{}: {}", one.location, one.message),
-            None => paths.iter().map(|path| describe_empty(path)).collect::<Vec<_>>().join("; "),
-        };
-        Err(CommandError::failed(format!("{flag} has no Kubernetes objects: {first}"))
-            .with_hint(format!("give the output of {GET_STATE}")))
-    }
-
-    /// Adds the objects of a kustomization or a chart.
-    fn render(
-        &mut self,
-        renderers: Vec<Renderer<'_>>,
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
-        for renderer in renderers {
-            let (name, count) = (renderer.name(), self.count);
-            // Reading from memory does not fail.
-            drop(self.read_text(&name, &mut renderer.run()?.as_slice(), namespace));
-            if self.count == count {
-                return Err(CommandError::failed(format!("{name} has no Kubernetes objects"))
-                    .with_hint("check its resources or values"));
-            }
-        }
-        Ok(())
-    }
-
-    fn read_path(
-        &mut self,
-        path: &Path,
-        flag: &str,
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
-        require_rendered(path, Some(flag))?;
-        read_files(path, flag, &mut |location, text| {
-            self.read_file(
-                (location, (path != Path::new("-")).then_some(location)),
-                text,
-                namespace,
-            )
-        })
-    }
-
-    fn read_repository(
-        &mut self,
-        folder: &Path,
-        args: &RepositoryArgs,
-        namespace: Option<&str>,
-    ) -> Result<(), CommandError> {
-        let repository = args.open(folder, namespace)?;
-        let parts = repository.parts(args)?;
-        self.notes.extend(repository.notes(&parts));
-        for part in &parts {
-            self.unrendered.extend(part.unrendered.iter().cloned());
-            if let Some(problem) = &part.failure {
-                let name = part.folder.display().to_string();
-                self.diagnostics.push(Diagnostic::new(
-                    &name,
-                    format!("{problem}; correct it, or add --exclude"),
-                ));
-                self.policies.push(Object::Broken { kind: String::new(), name });
-            }
-        }
-        // One environment without objects must not hide the others.
-        self.count +=
-            usize::from(!parts.is_empty() && (!repository.is_plain || args.environment.is_some()));
-        for (part, manifest) in repository.manifests(&parts) {
-            let (file, namespace) =
-                (manifest.file.display().to_string(), part.namespace.as_deref().or(namespace));
-            let known = self.policies.len();
-            manifest.read(&mut |location, text| {
-                self.read_file((location, Some(&file)), text, namespace)
-            })?;
-            let installers = self.policies[known..].iter().zip(known..);
-            self.followed.extend(
-                installers
-                    .filter(|(object, _)| part.accounts_for(object))
-                    .map(|(_, position)| position),
-            );
-        }
-        Ok(())
-    }
-
-    /// The namespaces that get objects which the files do not show.
-    pub(super) fn unrendered_namespaces(&self) -> BTreeSet<String> {
-        let others = self
-            .policies
-            .iter()
-            .enumerate()
-            .filter(|(position, _)| !self.followed.contains(position));
-        others
-            .filter_map(|(_, object)| object_source::unrendered_namespace(object))
-            .chain(self.unrendered.iter().cloned())
-            .collect()
-    }
-
-    fn read_file(
-        &mut self,
-        (location, file): (&str, Option<&str>),
-        text: &mut dyn BufRead,
-        namespace: Option<&str>,
-    ) -> std::io::Result<()> {
-        let known = self.origins.as_ref().map_or(0, Vec::len);
-        self.read_text(location, text, namespace)?;
-        for (_, source) in self.origins.iter_mut().flat_map(|origins| &mut origins[known..]) {
-            source.file = file.map(str::to_owned);
-        }
-        Ok(())
-    }
-
-    fn read_text(
-        &mut self,
-        location: &str,
-        text: &mut dyn BufRead,
-        namespace: Option<&str>,
-    ) -> std::io::Result<()> {
-        let known = self.policies.len();
-        self.read_objects(location, text, namespace)?;
-        let names = self.policies[known..].iter().filter_map(plugin_policy_name);
-        self.files.extend(names.map(|name| (name, location.to_owned())));
-        Ok(())
-    }
-
-    /// The problems of the policies in the index, each with its file if that is known.
-    pub(super) fn policy_diagnostics(&self) -> impl Iterator<Item = Diagnostic> {
-        self.index.diagnostics().cloned().map(|mut diagnostic| {
-            if let Some(file) = diagnostic.object().and_then(|object| self.files.get(object)) {
-                diagnostic.location = format!("{file}: {}", diagnostic.location);
-            }
-            diagnostic
-        })
-    }
-
-    /// Adds a list of the cluster that only declares connections.
-    pub(super) fn declare(&mut self, list: &str) {
-        if let Some(declarations) = &mut self.declarations {
-            declarations.add(list.parse().unwrap_or_default());
-        }
-    }
-
-    fn read_objects(
-        &mut self,
-        location: &str,
-        text: &mut dyn BufRead,
-        namespace: Option<&str>,
-    ) -> std::io::Result<()> {
-        let mut declarations = self.declarations.take();
-        let add = &mut |entry| self.add(entry, namespace);
-        let result = match &mut declarations {
-            Some(declarations) => read_with_declared(location, text, add, &mut |object| {
-                declarations.add_in(object, namespace);
-            }),
-            None => read_objects(location, text, Detail::Used, add),
-        };
-        self.declarations = declarations;
-        result
-    }
-
-    /// Reports the problems, and returns the index.
-    pub(super) fn into_index(self, reporter: &Reporter) -> Index {
-        let of_policies: Vec<Diagnostic> = self.policy_diagnostics().collect();
-        let diagnostics = self.diagnostics.iter().chain(&of_policies);
-        reporter.send(UserMessage::of_diagnostics(diagnostics));
-        self.index
-    }
-
-    fn add(&mut self, entry: Entry, namespace: Option<&str>) {
-        let mut object = match entry {
-            Entry::Object(object) => object,
-            Entry::Diagnostic(diagnostic) => return self.diagnostics.push(diagnostic),
-        };
-        if let Some(namespace) = namespace {
-            object.set_default_namespace(namespace);
-        }
-        if let Some(origins) = &mut self.origins {
-            origins.extend(object_source::origin(&object));
-        }
-        self.count += usize::from(!matches!(object, Object::Broken { .. }));
-        match &object {
-            // Core kinds, such as ConfigMaps, are no policies. A policy with a wrong version is named.
-            Object::Other(document)
-                if document["apiVersion"] == "v1"
-                    && UnsupportedPolicy::read(document).is_none() => {}
-            Object::NetworkPolicy(policy) => {
-                self.policies.push(Object::NetworkPolicy(NetworkPolicy {
-                    metadata: policy.metadata.clone(),
-                    spec: None,
-                }));
-            }
-            Object::PolicyDocument(_)
-            | Object::Proposal(_)
-            | Object::Policy(_)
-            | Object::Broken { .. }
-            | Object::Other(_) => self.policies.push(object.clone()),
-            Object::Pod(_)
-            | Object::ReplicaSet(_)
-            | Object::Deployment(_)
-            | Object::StatefulSet(_)
-            | Object::DaemonSet(_)
-            | Object::Job(_)
-            | Object::CronJob(_)
-            | Object::Service(_)
-            | Object::EndpointSlice(_)
-            | Object::Endpoints(_)
-            | Object::Node(_)
-            | Object::Namespace(_) => {}
-        }
-        self.index.apply(object);
-    }
+/// Reports the problems of `objects` and what they lack, and returns their index.
+pub(super) fn into_index(objects: ClusterObjects, reporter: &Reporter) -> Index {
+    let of_policies: Vec<Diagnostic> = objects.policy_diagnostics().collect();
+    reporter.send(UserMessage::of_diagnostics(objects.diagnostics.iter().chain(&of_policies)));
+    reporter.send(objects.notes.into_iter().map(|note| Level::Note.message(note)));
+    objects.index
 }
 
-/// The name of an object of Cilium, Calico or Istio, as diagnostics have it.
-fn plugin_policy_name(object: &Object) -> Option<PolicyObject> {
-    let (Object::PolicyDocument(PolicyDocument { document, .. }) | Object::Other(document)) =
-        object
-    else {
-        return None;
-    };
-    let kind = PolicyKind::of_document(document)
-        .filter(|kind| PolicyKind::of_kubernetes().all(|own| own != *kind))?;
-    let text = |name: &str| document["metadata"][name].as_str();
-    Some(kind.object(text("namespace").unwrap_or("default"), text("name")?))
+pub(super) fn report_escaped(line: &str) {
+    report(&escaped(line));
 }
 
 /// Prints the first diagnostics as warnings, and the number of the others.
 pub(crate) fn report_diagnostics<'a>(diagnostics: impl Iterator<Item = &'a Diagnostic>) {
     Reporter::default().send(UserMessage::of_diagnostics(diagnostics));
-}
-
-/// Says where objects were searched in a file or folder that has none and no problems.
-fn describe_empty(path: &Path) -> String {
-    let name = Input::from_argument(path).name();
-    if path.is_dir() {
-        format!("{name} has none in files that end with .yaml, .yml or .json")
-    } else {
-        format!("{name} has none")
-    }
-}
-
-/// The resources of all kinds of policies that other projects define.
-pub(super) fn policy_resources() -> impl Iterator<Item = ListedResource> {
-    PolicyKind::all().map(|kind| {
-        let (plural, api_versions) = (kind.plural_and_group().0, kind.api_versions().collect());
-        ListedResource { plural, api_versions, is_namespaced: kind.scope() == Scope::Namespace }
-    })
 }

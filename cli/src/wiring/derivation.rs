@@ -1,43 +1,35 @@
 //! Reads manifests and the cluster's objects, and derives policies from them.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use clap::ValueEnum;
-use k8s_openapi::api::networking::v1::NetworkPolicy;
-use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Document, Documents, FindingKind, Hints, Language, NoEnforcer, Options,
-    Plugin, Policy, Symbol,
+    Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
+    Symbol,
 };
+use netenf_loader::{SourceArgs, plugin_parser};
 use netenf_objects::Object;
-use netenf_objects::index::without_promoted;
 use netenf_objects::object::{Detail, parse_object};
 use netenf_objects::translation::CILIUM_SETTINGS;
-use serde::Deserialize as _;
-use serde_json::{Value, json};
 
-use super::cluster_state::GET_STATE;
-use super::object_files::read_files;
-use super::policies::ReferencedObjects;
+use super::cluster_state::report_escaped;
+use super::policies::{ReferencedObjects, report_note};
 use crate::error::CommandError;
 
-mod running;
-mod source;
 pub(crate) mod store;
 pub(crate) mod summary;
 
-pub(crate) use running::Secrets;
+pub(crate) use netenf_loader::{Inputs, Secrets};
 
 /// The flags that `derive` and `apply` share.
 #[derive(Debug, clap::Args)]
 pub(crate) struct DeriveArgs {
     #[command(flatten)]
-    source: source::SourceArgs,
+    source: SourceArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
-    #[arg(value_parser = super::state_args::plugin_parser())]
+    #[arg(value_parser = plugin_parser())]
     enforcer: Option<Plugin>,
     /// What the policies protect; begin with application
     #[arg(long, value_enum, default_value_t = Scope::Workload, value_name = "SCOPE")]
@@ -117,22 +109,12 @@ enum UnknownClients {
     Cluster,
 }
 
-/// The objects that policies are derived from.
-#[derive(Debug, Default)]
-pub(crate) struct Inputs {
-    pub(crate) manifests: Documents,
-    cluster: Documents,
-    node_resolvers: Vec<std::net::IpAddr>,
-    /// The resources of the cluster that the user may not list in all namespaces.
-    pub(crate) forbidden: Vec<&'static str>,
-}
-
 // === impl DeriveArgs ===
 
 impl DeriveArgs {
     /// Renders the chart once more; nothing if there is none.
     pub(crate) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {
-        self.source.render_chart(namespace)
+        Ok(self.source.render_chart(namespace, report_escaped)?)
     }
 
     /// Whether files, a kustomization or a chart are named.
@@ -142,7 +124,29 @@ impl DeriveArgs {
 
     /// Reads the manifests. Objects without a namespace belong to `namespace`.
     pub(crate) fn read(&self, namespace: &str, detail: Detail) -> Result<Inputs, CommandError> {
-        Ok(Inputs { manifests: self.source.read(namespace, detail)?, ..Inputs::default() })
+        Ok(Inputs::new(self.source.read(namespace, detail, report_escaped)?, namespace))
+    }
+
+    /// Adds what runs in the namespaces of `--namespaces`, or else in `selected`, or else in all.
+    pub(crate) fn add_running(
+        &self,
+        inputs: &mut Inputs,
+        cluster: &Connection,
+        selected: Option<&str>,
+        secrets: Secrets,
+    ) -> Result<(), CommandError> {
+        let namespaces = match selected {
+            _ if !self.namespaces.is_empty() => self.namespaces.clone(),
+            Some(namespace) => vec![namespace.to_owned()],
+            None => cluster.namespaces()?,
+        };
+        inputs.add_running(cluster, &namespaces, secrets)?;
+        if secrets == Secrets::Skip {
+            report_note(
+                "Secrets are not read, so addresses in them get no rule; add --read-secrets",
+            );
+        }
+        Ok(())
     }
 
     /// Derives the connections. Without `--enforcer`, `enforcer` replaces the search for one.
@@ -151,12 +155,7 @@ impl DeriveArgs {
         inputs: &'a Inputs,
         enforcer: Option<Plugin>,
     ) -> Result<Derivation<'a>, NoEnforcer> {
-        let options = Options {
-            enforcer: self.enforcer.or(enforcer),
-            node_resolvers: inputs.node_resolvers.clone(),
-            ..self.options()
-        };
-        netenf_derive::derive(&inputs.manifests, &inputs.cluster.objects, &options)
+        inputs.derive(Options { enforcer: self.enforcer.or(enforcer), ..self.options() })
     }
 
     pub(crate) fn reads_repository(&self) -> bool {
@@ -207,6 +206,7 @@ impl DeriveArgs {
             internet: self.internet.clone(),
             sources: self.source.rendered.application_names(),
             node_resolvers: Vec::new(),
+            existing_calls: Vec::new(),
             default_deny: match self.default_deny {
                 DefaultDeny::Both => netenf_derive::DefaultDeny::Both,
                 DefaultDeny::Ingress => netenf_derive::DefaultDeny::Ingress,
@@ -226,123 +226,27 @@ impl DeriveArgs {
     }
 }
 
-// === impl Inputs ===
-
-impl Inputs {
-    /// Adds the objects of `--cluster-state`.
-    pub(crate) fn read_state(
-        &mut self,
-        paths: &[PathBuf],
-        namespace: &str,
-    ) -> Result<(), CommandError> {
-        for path in paths {
-            read_files(path, "--cluster-state", &mut |name, text| {
-                self.cluster.read(name, text, Detail::Used, namespace)
-            })?;
+/// The objects that policies of network plugins and meshes refer to.
+pub(crate) fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
+    let is_referenced = |document: &&Document| match document.kind() {
+        "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" | "Pod"
+        | "ReplicaSet" | "Deployment" | "StatefulSet" | "DaemonSet" => true,
+        "ConfigMap" => [CILIUM_SETTINGS, "istio"].contains(&document.name()),
+        _ => false,
+    };
+    let parse = |document: &Document| {
+        let mut value = document.value.clone();
+        if !["Namespace", "Node"].contains(&document.kind()) {
+            value["metadata"]["namespace"] = (*document.namespace).into();
         }
-        self.manifests.findings.append(&mut self.cluster.findings);
-        if self.cluster.objects.is_empty() && !paths.is_empty() {
-            return Err(CommandError::failed("--cluster-state has no Kubernetes objects")
-                .with_hint(format!("give the output of {GET_STATE}")));
-        }
-        Ok(())
-    }
-
-    /// Adds the objects of a cluster, or those of `namespace` if the user may not list all.
-    pub(crate) fn fetch(
-        &mut self,
-        cluster: &Connection,
-        namespace: &str,
-    ) -> Result<(), CommandError> {
-        // Reading from memory does not fail.
-        let mut add = |list: &str| {
-            drop(self.cluster.read("the cluster", list.as_bytes(), Detail::Used, namespace));
-        };
-        self.forbidden = cluster.list_objects(
-            Some(namespace),
-            super::cluster_state::policy_resources(),
-            &mut add,
-        )?;
-        cluster.list_route_classes(&mut add)?;
-        self.node_resolvers = cluster.node_resolvers();
-        Ok(())
-    }
-
-    /// The objects that policies of network plugins and meshes refer to.
-    pub(crate) fn referenced_objects(&self) -> ReferencedObjects {
-        let is_referenced = |document: &&Document| match document.kind() {
-            "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" | "Pod"
-            | "ReplicaSet" | "Deployment" | "StatefulSet" | "DaemonSet" => true,
-            "ConfigMap" => [CILIUM_SETTINGS, "istio"].contains(&document.name()),
-            _ => false,
-        };
-        let parse = |document: &Document| {
-            let mut value = document.value.clone();
-            if !["Namespace", "Node"].contains(&document.kind()) {
-                value["metadata"]["namespace"] = (*document.namespace).into();
-            }
-            parse_object(document.kind(), value).ok()
-        };
-        let [cluster, manifests] = [&self.cluster, &self.manifests]
-            .map(|documents| documents.objects.iter().filter(is_referenced).filter_map(parse));
-        let (workloads, others) = manifests.partition(|object| {
-            matches!(object, Object::Deployment(_) | Object::StatefulSet(_) | Object::DaemonSet(_))
-        });
-        ReferencedObjects { base: cluster.chain(others).collect(), workloads }
-    }
-
-    /// The native objects for `policies`. Promoted workloads stay out of those for applications.
-    pub(crate) fn native_policies(
-        &self,
-        derivation: &Derivation<'_>,
-        policies: &[Policy<'_>],
-        language: Language,
-    ) -> Vec<Value> {
-        let mut objects = netenf_derive::backend::native_policies(derivation, policies, language);
-        for object in objects.iter_mut().filter(|_| !derivation.applications.is_empty()) {
-            let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
-            let known = self.cluster.objects.iter().chain(&self.manifests.objects);
-            let others = known
-                .filter(|other| other.kind() == "NetworkPolicy" && *other.namespace == *namespace)
-                .filter_map(|other| NetworkPolicy::deserialize(&other.value).ok());
-            let workloads = derivation
-                .workloads
-                .values()
-                .filter(|workload| *workload.id.namespace == *namespace)
-                .map(|workload| &workload.labels);
-            if let Some(selector) = NetworkPolicy::deserialize(&*object)
-                .ok()
-                .and_then(|own| without_promoted(own, others, workloads))
-            {
-                object["spec"]["podSelector"] = json!(selector);
-            }
-        }
-        objects
-    }
-
-    /// The policies for applications in the managed namespaces of the cluster.
-    pub(crate) fn application_policies(
-        &self,
-        derivation: &Derivation<'_>,
-    ) -> impl Iterator<Item = &Document> {
-        self.cluster.objects.iter().filter(|document| {
-            document.value["metadata"]["labels"][APPLICATION_LABEL].is_string()
-                && derivation.managed_namespaces.contains(&document.namespace)
-        })
-    }
-
-    /// The native policies of this name in the cluster and in the manifests.
-    pub(crate) fn policies<'a>(
-        &'a self,
-        namespace: &'a str,
-        name: &'a str,
-    ) -> [Option<&'a Document>; 2] {
-        let is_named = |it: &&Document| {
-            matches!(it.kind(), "NetworkPolicy" | "CiliumNetworkPolicy")
-                && (&*it.namespace, it.name()) == (namespace, name)
-        };
-        [&self.cluster, &self.manifests].map(|documents| documents.objects.iter().find(is_named))
-    }
+        parse_object(document.kind(), value).ok()
+    };
+    let [cluster, manifests] = [&inputs.cluster, &inputs.manifests]
+        .map(|documents| documents.objects.iter().filter(is_referenced).filter_map(parse));
+    let (workloads, others) = manifests.partition(|object| {
+        matches!(object, Object::Deployment(_) | Object::StatefulSet(_) | Object::DaemonSet(_))
+    });
+    ReferencedObjects { base: cluster.chain(others).collect(), workloads }
 }
 
 /// Whether a document could not be read, so that the result is incomplete.

@@ -179,6 +179,7 @@ impl LearnedState {
             coverage,
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
+            unchecked: Vec::new(),
             active: self.active.clone(),
             source: None,
         }

@@ -20,12 +20,13 @@ use netenf_client::Connection;
 use netenf_derive::declared::Declarations;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
+use netenf_loader::{ClusterObjects, Request, require_rendered};
 use netenf_objects::{Diagnostic, Index, Object};
 use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 
-use super::cluster_state::{ClusterObjects, GET_STATE, report_diagnostics};
-use super::renderer::require_rendered;
+use super::GetState;
+use super::cluster_state::{report_diagnostics, request};
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -104,7 +105,7 @@ impl PolicyInput {
         }
         global.with_store().map_err(|error| {
             error.with_hint(format!(
-                "or give -f or --cluster-state, such as the output of {GET_STATE}"
+                "or give -f or --cluster-state, such as the output of {GetState}"
             ))
         })
     }
@@ -152,6 +153,11 @@ impl PolicyInput {
         Ok((before, after))
     }
 
+    fn request<'a>(&'a self, global: &'a GlobalArgs) -> Request<'a> {
+        let of_state = request(&self.state, None, global.selected_namespace());
+        Request { cluster: global.cluster.as_ref(), files: &self.filename, ..of_state }
+    }
+
     fn has_files(&self) -> bool {
         !self.filename.is_empty() || self.state.has_files()
     }
@@ -173,7 +179,7 @@ impl PolicyInput {
         let session = is_installed.then(|| Session::open(global)).transpose()?;
         if !has_store && !self.has_files() {
             return Err(CommandError::usage("no policies are given").with_hint(format!(
-                "add --dir, -f or --cluster-state, for example with the output of {GET_STATE}"
+                "add --dir, -f or --cluster-state, for example with the output of {GetState}"
             )));
         }
         let objects = self.read_objects(global, known)?;
@@ -199,7 +205,7 @@ impl PolicyInput {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
         objects.index = Index::of(known.base);
-        objects.load(global.cluster.as_ref(), (&self.state, &self.filename), namespace)?;
+        objects.load(self.request(global))?;
         if !known.workloads.is_empty() {
             let deployed = objects.index.deployed();
             known.workloads.into_iter().for_each(|workload| objects.index.apply(workload));

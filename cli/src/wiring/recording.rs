@@ -11,12 +11,13 @@ use netenf_api::Backend;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
+use netenf_loader::ClusterObjects;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::backend::capabilities;
 
-use super::cluster_state::ClusterObjects;
+use super::cluster_state::{into_index, request};
 use super::session::Session;
-use super::{FlowInput, GET_STATE, progress, recording_report};
+use super::{FlowInput, GetState, progress, recording_report};
 use crate::error::CommandError;
 use crate::wiring::StateArgs;
 
@@ -151,8 +152,8 @@ impl Recording {
         let rules = LabelRules::new(&self.ignore_labels, &self.selector_labels);
         let mut objects = ClusterObjects::default();
         objects.index = Index::default().with_label_rules(rules);
-        objects.load(None, (&self.state, &[]), None)?;
-        Ok(Arc::new(objects.into_index(&crate::output::Reporter::default())))
+        objects.load(request(&self.state, None, None))?;
+        Ok(Arc::new(into_index(objects, &crate::output::Reporter::default())))
     }
 
     /// Feeds the recording to a learner. `customize` may change the learner's configuration. Fails
@@ -304,7 +305,7 @@ fn require_objects(item: &Item, index: &Index) -> Result<(), CommandError> {
         return Ok(());
     }
     Err(CommandError::usage(format!("{}: the recording names no pods", item.location))
-        .with_hint(format!("run {GET_STATE} > state.yaml, and add --cluster-state state.yaml")))
+        .with_hint(format!("run {GetState} > state.yaml, and add --cluster-state state.yaml")))
 }
 
 /// The provider of a record. Losses and states of nodes count as Hubble's, which has the same

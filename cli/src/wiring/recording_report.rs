@@ -8,7 +8,7 @@ use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 
-use super::GET_STATE;
+use super::GetState;
 use crate::output::{self, escaped, report};
 
 /// The number of observations per outcome as JSON, as documented in `docs/reference/output.md`.
@@ -90,7 +90,7 @@ pub(crate) fn warn_missing_owners(index: &Index) {
     let kinds = missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     report(&format!(
         "warning: --cluster-state lacks the owners of some pods, so their workloads are unknown: {kinds}\n\
-         hint: get all objects that learning uses:\n      {GET_STATE} > state.yaml"
+         hint: get all objects that learning uses:\n      {GetState} > state.yaml"
     ));
 }
 
@@ -111,7 +111,7 @@ pub(crate) fn warn_unknown_workloads(learned: &LearningResult, index: &Index) {
         "warning: --cluster-state has {known} of the {} of this recording; \
          the selectors of missing ones come from flows\n\
          hint: run without --cluster-state, or give the objects of the same cluster and time:\n      \
-         {GET_STATE} > state.yaml",
+         {GetState} > state.yaml",
         output::pluralize(workloads.len(), "workload")
     ));
 }

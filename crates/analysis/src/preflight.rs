@@ -25,6 +25,7 @@ mod recorded_workloads;
 mod selectors;
 mod stale;
 mod traffic;
+mod unknown_client;
 mod unseen;
 mod window;
 mod workload;

@@ -12,6 +12,7 @@ use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
 use crate::preflight::{DeclaredConnection, LiveSource, RecordedTime};
+use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
 
@@ -30,6 +31,8 @@ pub struct RecordedTraffic {
     pub is_complete: bool,
     /// The connections that the cluster's objects declare. Only a preflight reads them.
     pub declared: Vec<DeclaredConnection>,
+    /// The declared connections of which an end or the port is unknown.
+    pub unchecked: Vec<UncheckedConnection>,
     /// The agent's source, for a preflight on a cluster.
     pub source: Option<LiveSource>,
 }
@@ -65,6 +68,7 @@ impl RecordedTraffic {
             is_complete: true,
             active: BTreeMap::new(),
             declared: Vec::new(),
+            unchecked: Vec::new(),
             source: None,
         }
     }

@@ -1,8 +1,8 @@
 //! Declared connections of which too little is known for a verdict.
 
-use netenf_learn::Workload;
+use netenf_learn::{AMBIENT_TUNNEL_PORT, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Direction, Endpoint, Protocol, TransportSet};
+use netenf_policy::{Direction, Endpoint, Peer, Protocol, Rule, Transport, TransportSet};
 
 use crate::preflight::Certainty;
 
@@ -51,6 +51,34 @@ pub struct UnroutableCall {
     pub service: Workload,
     /// The protocol, and the port of the Service.
     pub transport: (Protocol, u16),
+}
+
+impl UncheckedConnection {
+    /// The first of its ports.
+    pub fn transport(&self) -> Option<(Protocol, u16)> {
+        Protocol::ALL
+            .into_iter()
+            .find_map(|protocol| Some((protocol, *self.ports.ports(protocol).next()?.start())))
+    }
+
+    /// Whether the API server makes it, to a webhook or an aggregated API.
+    pub fn is_from_api_server(&self) -> bool {
+        self.direction == Direction::Ingress && self.stand_ins == [Endpoint::api_server()]
+    }
+
+    /// Whether an ingress rule of `server` has its port, and a peer that may be the unknown client.
+    pub fn may_match(&self, rule: &Rule, server: &Endpoint) -> bool {
+        let allowed = rule.transports(server.named_ports());
+        let has_port = !allowed.intersection(&self.ports).is_empty()
+            || allowed.contains(Transport::Port(Protocol::Tcp, AMBIENT_TUNNEL_PORT));
+        // The API server calls from an address, or through pods of the platform.
+        let is_application = |peer: &Peer| {
+            let Peer::Pods(pods) = peer else { return false };
+            pods.only_namespace()
+                .is_some_and(|name| name != "kube-system" && !name.starts_with("openshift-"))
+        };
+        has_port && !(self.is_from_api_server() && rule.peers.iter().all(is_application))
+    }
 }
 
 impl UnroutableCall {

@@ -19,6 +19,6 @@ pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
 pub use apply::{Applied, Applier, ApplyOptions, Conflicts};
 pub use connection::{Connection, Notice, Options, read_kubeconfig};
 pub use error::ClientError;
-pub use objects::ListedResource;
+pub use objects::Listed;
 pub use store::{Answer, ClusterStore};
 pub use watch::WatchEvent;

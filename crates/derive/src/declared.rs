@@ -1,6 +1,7 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
 use std::collections::BTreeSet;
+use std::io::{self, BufRead};
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -11,17 +12,20 @@ use netenf_analysis::query::qualified_name;
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableCall};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_objects::object::{may_declare, take_items};
+use netenf_objects::object::{Detail, RawEntry, may_declare, read_documents, take_items};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, SIDECAR_PORTS};
 use serde_json::Value;
 
 use crate::{
     Confidence, Derivation, Document, Documents, Edge, EdgeEnd, Evidence, Options, Origin, Plugin,
-    Rule, Symbol, Unknown,
+    Rule, Scope, Symbol, Unknown,
 };
 
 mod change;
+
+/// Stands for the file of these objects.
+const LOCATION: &str = "the cluster's objects";
 
 /// The objects that may declare connections.
 #[derive(Debug)]
@@ -51,8 +55,8 @@ impl Declarations {
     }
 
     /// All connections, including those of further replicas.
-    pub fn into_connections(self) -> Vec<DeclaredConnection> {
-        self.derive(&Index::default(), |_| true).connections
+    pub fn into_expected(self) -> Declared {
+        self.derive(&Index::default(), |_| true)
     }
 
     /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
@@ -103,7 +107,9 @@ impl Declarations {
             declared.connections.iter().map(|call| call.client.clone()).collect();
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
-        for edge in edges.filter(|edge| !edge.is_dns()) {
+        // Each cluster binds some roles to all accounts.
+        let is_for_all_accounts = |edge: &Edge| edge.is_hint() && edge.has_rule(Rule::RoleBinding);
+        for edge in edges.filter(|edge| !edge.is_dns() && !is_for_all_accounts(edge)) {
             let mut add = |edge: &Edge, kind| {
                 declared.unchecked.extend(unchecked_connections(&derivation, edge, kind));
             };
@@ -137,6 +143,42 @@ impl Declarations {
         declared
     }
 
+    /// Adds the objects of a JSON or YAML text.
+    pub fn read(&mut self, text: impl BufRead) -> io::Result<()> {
+        read_documents(LOCATION, text, Detail::Declared, &mut |entry| {
+            if let RawEntry::Document { value, .. } = entry {
+                self.add(value);
+            }
+        })
+    }
+
+    /// The calls that these objects declare once `manifests` are applied, without guesses.
+    pub fn calls_beside(&self, manifests: &Documents, options: &Options) -> Vec<Edge> {
+        if self.is_empty() {
+            return Vec::new();
+        }
+        let mut all = manifests.clone();
+        all.add_running(self.documents.clone());
+        let options =
+            Options { enforcer: Some(Plugin::OTHER), scope: Scope::Workload, ..options.clone() };
+        let Ok(Derivation { mut edges, .. }) = crate::derive(&all, &[], &options) else {
+            return Vec::new();
+        };
+        edges.retain_mut(|edge| {
+            edge.evidence.retain(|evidence| {
+                let names_server = matches!(
+                    evidence.rule,
+                    Rule::Address | Rule::Route | Rule::Scrape | Rule::Webhook
+                );
+                names_server
+                    && *evidence.file == *LOCATION
+                    && evidence.confidence != Confidence::Hint
+            });
+            !edge.evidence.is_empty()
+        });
+        edges
+    }
+
     /// Adds an object or a list, except what only repeats its owner's template: most of a cluster.
     pub fn add(&mut self, value: Value) {
         self.add_in(value, None);
@@ -150,7 +192,12 @@ impl Declarations {
         if may_declare(&value) && value["metadata"]["name"].is_string() {
             let namespace = value["metadata"]["namespace"].as_str().or(namespace);
             let namespace = namespace.map_or_else(|| self.namespace.clone(), Arc::from);
-            self.documents.objects.push(Document { file: "".into(), line: 0, namespace, value });
+            self.documents.objects.push(Document {
+                file: LOCATION.into(),
+                line: 0,
+                namespace,
+                value,
+            });
         }
     }
 }

@@ -5,7 +5,9 @@ use std::fmt;
 use std::io::{self, BufRead};
 use std::sync::Arc;
 
-use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
+use netenf_objects::object::{
+    Detail, RawEntry, read_documents, read_documents_with_declared, take_items,
+};
 use serde_json::Value;
 
 use crate::finding::{Finding, FindingKind};
@@ -49,8 +51,29 @@ impl Documents {
         namespace: &str,
     ) -> io::Result<()> {
         let name = Arc::from(file);
-        read_documents(file, text, detail, &mut |entry| match entry {
-            RawEntry::Document { line, value } => self.add(&name, line, value, namespace),
+        read_documents(file, text, detail, &mut |entry| self.add_entry(&name, entry, namespace))
+    }
+
+    /// Adds the objects of a cluster, and passes those that may declare connections to `declare` too.
+    pub fn read_existing(
+        &mut self,
+        file: &str,
+        text: impl BufRead,
+        namespace: &str,
+        declare: &mut dyn FnMut(Value),
+    ) -> io::Result<()> {
+        let name = Arc::from(file);
+        read_documents_with_declared(
+            file,
+            text,
+            &mut |entry| self.add_entry(&name, entry, namespace),
+            declare,
+        )
+    }
+
+    fn add_entry(&mut self, file: &Arc<str>, entry: RawEntry, namespace: &str) {
+        match entry {
+            RawEntry::Document { line, value } => self.add(file, line, value, namespace),
             RawEntry::Broken(problem) => {
                 self.findings.push(Finding::new(
                     FindingKind::Invalid,
@@ -59,7 +82,7 @@ impl Documents {
                 ));
             }
             RawEntry::Ignored(_) => self.foreign += 1,
-        })
+        }
     }
 
     /// Adds the objects of a cluster, except those that the files would replace.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_api::Direction;
 use netenf_objects::Plugin;
 
+use crate::edge::Edge;
 use crate::peer::{Binding, Symbol};
 
 /// How policies are derived.
@@ -32,6 +33,8 @@ pub struct Options {
     pub bindings: BTreeMap<Symbol, Vec<Binding>>,
     /// The addresses at which nodes report that they answer DNS queries themselves.
     pub node_resolvers: Vec<std::net::IpAddr>,
+    /// The calls that the objects of the cluster declare. Those to the manifests get rules.
+    pub existing_calls: Vec<Edge>,
 }
 
 /// What a policy protects.
@@ -84,6 +87,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             node_resolvers: Vec::new(),
+            existing_calls: Vec::new(),
             enforcer: None,
             scope: Scope::default(),
             internet: Vec::new(),

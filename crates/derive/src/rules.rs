@@ -17,6 +17,7 @@ mod connection;
 mod coverage;
 mod dns;
 mod dynamic;
+mod existing_caller;
 mod exposure;
 mod hint;
 mod ingress_controller;
@@ -153,6 +154,7 @@ fn instance_phase(compiler: &mut Compiler<'_, '_>) {
 /// What needs all applications together.
 fn cluster_phase(compiler: &mut Compiler<'_, '_>) {
     scrape::add(compiler);
+    existing_caller::add(compiler);
     intent::add_documents(compiler);
     dns::admit_clients(compiler);
     shipped_policy::add(compiler);

@@ -28,3 +28,4 @@ pub use netenf_policy::ExtendedSupport;
 pub use netenf_policy::NAMESPACE_NAME;
 pub use object::{Diagnostic, Object};
 pub use plugin::{Language, OpenConnections, Plugin};
+pub use translation::resource;

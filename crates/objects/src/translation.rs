@@ -30,6 +30,7 @@ mod network_policy;
 mod output;
 mod platform;
 mod policy_types;
+pub mod resource;
 mod selector;
 mod unsupported;
 

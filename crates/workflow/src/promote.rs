@@ -267,7 +267,8 @@ impl PromoteRequest {
         let dns = index.dns();
         let object_flags = self.object_flags.iter().map(|word| format!(" {}", shell_word(word)));
         let other_flags: String = object_flags.chain([store.flags()]).collect();
-        let outlook = Outlook::new(stored, &policies, index, (edges, &traffic.declared));
+        let outlook =
+            Outlook::new(stored, &policies, index, (edges, &traffic.declared), &traffic.unchecked);
         let (workloads, cluster) =
             (RecordedWorkloads::new(edges), ClusterChecks::new(index, &outlook));
         let mut checks = Vec::new();

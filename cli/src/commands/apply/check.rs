@@ -38,7 +38,7 @@ pub(super) fn run(
     namespace: &str,
     accepted: &[Check],
 ) -> Result<(), CommandError> {
-    if inputs.forbidden.contains(&"pods")
+    if inputs.unread.required().contains(&"pods")
         && derivation.managed_namespaces.iter().any(|it| **it != *namespace)
     {
         return Err(CommandError::negative("nothing was applied: you may not list pods in all namespaces, so it is unknown what runs")

@@ -12,7 +12,7 @@ use crate::wiring::policies::overview::{Declaring, Inventory};
 /// Returns the audit, and whether all objects were read.
 pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool), CommandError> {
     let read = |input: &PolicyInput| {
-        let mut inventory = Inventory::read(input, &args.flows, global, Declaring::All)?;
+        let mut inventory = Inventory::read(input, &args.flows, global, Declaring::Once)?;
         inventory.unused_for = Some(args.unused_for);
         Ok::<_, CommandError>(inventory)
     };

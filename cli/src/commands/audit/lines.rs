@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use netenf_loader::object_source;
 use netenf_overview::{Finding, ObjectName};
 use serde::Deserialize;
 use serde_saphyr::Spanned;
-
-use crate::wiring::object_source;
 
 /// Reads each file once.
 pub(super) struct Lines<'a> {

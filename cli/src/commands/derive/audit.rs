@@ -6,6 +6,7 @@ use clap::ValueEnum;
 use netenf_analysis::reachability::AllowedTransports;
 use netenf_derive::audit::{Audit, Undeclared, audit};
 use netenf_derive::{Derivation, Plugin};
+use netenf_loader::require_rendered;
 use netenf_objects::Diagnostic;
 use serde_json::{Value, json};
 
@@ -15,9 +16,8 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped_line, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::report_diagnostics;
-use crate::wiring::derivation::{Inputs, lacks_objects};
+use crate::wiring::derivation::{Inputs, lacks_objects, referenced_objects};
 use crate::wiring::policies::PolicyInput;
-use crate::wiring::renderer::require_rendered;
 
 /// A comparison writes no policy, so it needs no network plugin.
 pub(super) const ANY_ENFORCER: Plugin = Plugin::OTHER;
@@ -39,7 +39,7 @@ pub(super) fn run(
     (derivation, inputs): (&Derivation<'_>, &Inputs),
     (fail_on, is_json): (FailOn, bool),
 ) -> Result<Exit, CommandError> {
-    let referenced = inputs.referenced_objects();
+    let referenced = referenced_objects(inputs);
     let mut input = PolicyInput { state, ..PolicyInput::default() };
     let policies = match cluster {
         Some(cluster) => input.read_beside(cluster, referenced)?,

@@ -63,7 +63,7 @@ impl Args {
             report(&format!(
                 "hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:\n      \
                  {} > state.yaml\n      and learn again with --cluster-state state.yaml{learn_again}",
-                wiring::GET_STATE
+                wiring::GetState
             ));
         } else if let Some(pod) = unknown_pods.first().filter(|_| !index.is_empty()) {
             report(&escaped(&format!(

@@ -179,8 +179,13 @@ pub(crate) fn report_applications(derivation: &Derivation<'_>) {
 
 /// Prints the numbers of objects, workloads and connections, without those for DNS.
 pub(crate) fn report_counts(derivation: &Derivation<'_>, inputs: &Inputs) {
-    if !inputs.forbidden.is_empty() {
-        let resources = inputs.forbidden.join(", ");
+    for note in inputs.unread.notes() {
+        if derivation.findings.iter().all(|finding| finding.message != note) {
+            report(&escaped(&format!("warning: {note}")));
+        }
+    }
+    let resources = inputs.unread.required().join(", ");
+    if !resources.is_empty() {
         report(&format!(
             "warning: you may not list all {resources}, so peers in other namespaces are unknown"
         ));

@@ -15,6 +15,8 @@ use netenf_analysis::unused::Usage;
 use netenf_api::{Mode, Violation};
 use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::ClusterLookup as _;
+use netenf_loader::ClusterObjects;
+use netenf_loader::object_source;
 use netenf_objects::diagnostic::Effect;
 use netenf_objects::object::Kind;
 use netenf_objects::{Diagnostic, Object};
@@ -27,8 +29,6 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, report};
 use crate::wiring::FlowInput;
-use crate::wiring::cluster_state::ClusterObjects;
-use crate::wiring::object_source;
 use crate::wiring::recording::Recording;
 use crate::wiring::session::Session;
 
@@ -36,12 +36,12 @@ mod draft;
 
 pub(crate) use draft::Draft;
 
-/// Which objects are searched for the connections that they declare.
+/// Whether the objects that declare connections are kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Declaring {
-    /// Files, or a cluster with the `ConfigMaps` of the selected namespace.
-    All,
-    /// The same with those of every namespace. They are kept, since a draft may replace some.
+    /// Only their connections are.
+    Once,
+    /// They are, since a draft may replace some.
     ForDraft,
 }
 
@@ -92,17 +92,7 @@ impl Inventory {
         let mut objects = ClusterObjects::default();
         objects.origins = Some(Vec::new());
         objects.declarations = Some(Declarations::new(namespace));
-        objects.load(cluster, (&input.state, &input.filename), namespace)?;
-        if let Some(cluster) = cluster {
-            let namespace = global.selected_namespace().filter(|_| declaring == Declaring::All);
-            let forbidden = cluster
-                .list_in(namespace, &[("configmaps", &["v1"])], |list| objects.declare(list))?;
-            notes.extend(forbidden.iter().map(|kind| {
-                format!(
-                    "left out: the connections that {kind} declare, since you may not list them"
-                )
-            }));
-        }
+        objects.load(input.request(&with_store))?;
         let unrendered = objects.unrendered_namespaces();
         notes.append(&mut objects.notes);
         notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
@@ -321,7 +311,11 @@ impl Inventory {
 impl PolicyInput {
     /// The names of the alternatives in the folders of `-f`; none if there is no choice.
     pub(crate) fn environments(&self, global: &GlobalArgs) -> Result<Vec<String>, CommandError> {
-        self.state.rendered.repository.alternatives(&self.filename, global.selected_namespace())
+        Ok(self
+            .state
+            .rendered
+            .repository
+            .alternatives(&self.filename, global.selected_namespace())?)
     }
 
     /// The same input for one of them.

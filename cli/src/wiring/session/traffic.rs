@@ -7,8 +7,9 @@ use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
 use netenf_client::ClusterStore;
-use netenf_derive::declared::Declarations;
+use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::proposal::{LearningResult, ObservedEdge};
+use netenf_loader::ClusterObjects;
 use netenf_objects::Index;
 use netenf_store::ResourceKey;
 use netenf_workflow::{Level, UserMessage};
@@ -18,7 +19,7 @@ use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::StateArgs;
 use crate::wiring::agent_status::warn_unseen_denials;
-use crate::wiring::cluster_state::{ClusterObjects, read_index};
+use crate::wiring::cluster_state::{into_index, read_index, request};
 use crate::wiring::learned_state::{LearnedState, StateFiles};
 
 impl Session {
@@ -91,34 +92,15 @@ impl Session {
         state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
-        self.declared_traffic(state, global, global.selected_namespace())
-    }
-
-    /// The same, with what the `ConfigMaps` of the namespace `declaring`, or of all, declare.
-    pub(crate) fn declared_traffic(
-        &self,
-        state: &StateArgs,
-        global: &GlobalArgs,
-        declaring: Option<&str>,
-    ) -> Result<RecordedTraffic, CommandError> {
         let cluster = self.cluster().map(ClusterStore::connection);
-        let (live, namespace) =
-            (cluster.filter(|_| !state.has_files()), global.selected_namespace());
+        let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
         objects.declarations = Some(Declarations::new(namespace));
-        objects.load(live, (state, &[]), namespace)?;
-        if let Some(cluster) = live {
-            let forbidden = cluster
-                .list_in(declaring, &[("configmaps", &["v1"])], |list| objects.declare(list))?;
-            if !forbidden.is_empty() && declaring.is_none() {
-                self.reporter.send([Level::Warning.message("you may not list all ConfigMaps, so connections that they declare are not known")]);
-                cluster.list_config_maps(namespace, |list| objects.declare(list))?;
-            }
-        }
-        let declared =
-            objects.declarations.take().map(Declarations::into_connections).unwrap_or_default();
-        let index = objects.into_index(&self.reporter);
-        let mut traffic = RecordedTraffic { declared, ..self.traffic_with(index)? };
+        objects.load(request(state, cluster, namespace))?;
+        let Declared { connections: declared, unchecked, .. } =
+            objects.declarations.take().map(Declarations::into_expected).unwrap_or_default();
+        let index = into_index(objects, &self.reporter);
+        let mut traffic = RecordedTraffic { declared, unchecked, ..self.traffic_with(index)? };
         if let Some(cluster) = cluster {
             match cluster.flow_source(None) {
                 Some(source) => traffic.set_source(&source, cluster.server_time()),

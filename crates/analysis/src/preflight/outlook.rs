@@ -17,6 +17,7 @@ use super::expected::{
     self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Host, Party,
 };
 use super::open::OtherPolicies;
+use super::unknown_client::UnknownClients;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
 use crate::connection::sidecar::{ControlPlane, ControlPlanes};
@@ -25,6 +26,7 @@ use crate::hop::{Detour, Ports};
 use crate::monitor::DeniedTraffic;
 use crate::query::QueryContext;
 use crate::reachability::{Answer, Reachability};
+use crate::unchecked::UncheckedConnection;
 
 /// What policies that are promoted together do to the connections that are expected.
 #[derive(Debug)]
@@ -37,6 +39,7 @@ pub struct Outlook<'a> {
     egress: Reachability,
     ingress: Reachability,
     recorded: RecordedEnds<'a>,
+    unknown_clients: UnknownClients<'a>,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
     /// The warnings about lookups that the policies of the DNS pods deny.
@@ -70,6 +73,7 @@ impl<'a> Outlook<'a> {
         promoted: &[&Resource],
         index: &'a Index,
         traffic: (&'a [ObservedEdge], &[DeclaredConnection]),
+        unchecked: &'a [UncheckedConnection],
     ) -> Self {
         let model = |object: &Resource| Some(Arc::new(object.translate()?.0));
         let new: Vec<Arc<Policy>> = promoted.iter().copied().filter_map(model).collect();
@@ -94,6 +98,7 @@ impl<'a> Outlook<'a> {
             egress: egress.reach.clone(),
             ingress: ingress.reach.clone(),
             recorded: RecordedEnds::new(index, traffic.0),
+            unknown_clients: UnknownClients::new(index, &all, &ingress.reach, unchecked),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
         };
@@ -170,7 +175,7 @@ impl<'a> Outlook<'a> {
             stale::check(self.index, object, policy),
             self.others.check(policy),
         ];
-        denials.chain(others).flatten().collect()
+        denials.chain(self.unknown_clients.checks(policy)).chain(others).flatten().collect()
     }
 
     /// Adds a finding to each promoted policy that denies the connection. If only others deny it,

@@ -11,6 +11,9 @@ use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol};
 use crate::workload::{Origin, Workload};
 
+/// The prefixes of OpenShift's roles that only let a pod start.
+const ROLES_WITHOUT_CALLS: [&str; 2] = ["system:image-puller", "system:openshift:scc:"];
+
 pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
     let inventory = compiler.inventory;
     for workload in inventory.declared_workloads().filter(|it| it.origin == Origin::Manifest) {
@@ -80,6 +83,10 @@ pub(super) fn add_account(
 fn bindings(inventory: &Inventory<'_>, namespace: &str, account: &str) -> Vec<Evidence> {
     let mut found = Vec::new();
     for binding in inventory.of_kind("RoleBinding").chain(inventory.of_kind("ClusterRoleBinding")) {
+        let role = binding.value.text("roleRef.name").unwrap_or_default();
+        if ROLES_WITHOUT_CALLS.iter().any(|prefix| role.starts_with(prefix)) {
+            continue;
+        }
         for (index, subject) in binding.value.items("subjects").iter().enumerate() {
             let Some(is_by_name) = names(subject, binding, namespace, account) else { continue };
             let evidence = Evidence::new(Rule::RoleBinding, binding, format!("subjects[{index}]"));

@@ -152,6 +152,16 @@ pub fn read_with_declared(
     )
 }
 
+/// Like [`read_with_declared`], for documents of any kind.
+pub fn read_documents_with_declared(
+    location: &str,
+    reader: impl BufRead,
+    sink: &mut dyn FnMut(RawEntry),
+    declare: &mut dyn FnMut(Value),
+) -> io::Result<()> {
+    read(location, reader, Detail::Used, sink, Some(declare))
+}
+
 fn give_type(location: &str, entry: RawEntry, sink: &mut dyn FnMut(Entry)) {
     match entry {
         RawEntry::Document { line, value } => {

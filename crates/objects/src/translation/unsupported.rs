@@ -5,28 +5,10 @@ use std::fmt;
 use serde_json::Value;
 
 use super::PolicyDocument;
+use super::resource::{ApiResource, Purpose};
 
-/// The kinds of each API group that decide about connections. Other kinds of these groups do not.
-const KINDS: [(&str, &[&str]); 14] = [
-    ("consul.hashicorp.com", &["ServiceIntentions"]),
-    // The groups of Antrea's controllers, which copy policies of other groups.
-    ("controlplane.antrea.io", &[]),
-    ("crd.antrea.io", &["ClusterNetworkPolicy", "NetworkPolicy"]),
-    ("crd.nsx.vmware.com", &["SecurityPolicy"]),
-    ("k8s.ovn.org", &["EgressFirewall"]),
-    ("kubeovn.io", &["SecurityGroup"]),
-    ("kuma.io", &["MeshTrafficPermission", "TrafficPermission"]),
-    ("network.openshift.io", &["EgressNetworkPolicy"]),
-    ("networking.k8s.aws", &["ApplicationNetworkPolicy", "ClusterNetworkPolicy"]),
-    ("nsx.vmware.com", &["SecurityPolicy"]),
-    (
-        "policy.linkerd.io",
-        &["AuthorizationPolicy", "EgressNetwork", "Server", "ServerAuthorization"],
-    ),
-    ("security.antrea.tanzu.vmware.com", &["ClusterNetworkPolicy", "NetworkPolicy"]),
-    ("stats.antrea.io", &[]),
-    ("vpcresources.k8s.aws", &["SecurityGroupPolicy"]),
-];
+/// The groups of Antrea's controllers, which copy policies of other groups.
+const COPYING_GROUPS: [&str; 2] = ["controlplane.antrea.io", "stats.antrea.io"];
 
 /// A policy that decides about connections and is not evaluated.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -59,12 +41,19 @@ impl UnsupportedPolicy {
         let (api_version, kind) = (text("/apiVersion").unwrap_or_default(), text("/kind")?);
         let name = text("/metadata/name").unwrap_or("?");
         let group = api_version.split_once('/').map_or("", |(group, _)| group);
-        let decides = match KINDS.iter().find(|(known, _)| *known == group) {
-            Some((_, kinds)) => kinds.contains(&kind),
-            // Other plugins and meshes use these names too, as do versions of NetworkPolicy that
-            // clusters no longer serve.
-            None => kind.ends_with("NetworkPolicy") || kind == "AuthorizationPolicy",
-        };
+        let is_listed = ApiResource::all().any(|resource| {
+            let has_kind = match resource.purpose {
+                Purpose::Policies(known) => {
+                    known.name() == kind && known.platform_translation().is_some()
+                }
+                other => matches!(other, Purpose::Unevaluated(known) if known == kind),
+            };
+            has_kind && resource.plural_and_group().1 == group
+        });
+        // Other plugins and meshes use these names too, as do versions of NetworkPolicy that
+        // clusters no longer serve.
+        let has_usual_name = kind.ends_with("NetworkPolicy") || kind == "AuthorizationPolicy";
+        let decides = is_listed || (has_usual_name && !COPYING_GROUPS.contains(&group));
         decides.then(|| Self {
             api_version: api_version.to_owned(),
             kind: kind.to_owned(),

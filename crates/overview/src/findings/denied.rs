@@ -161,16 +161,11 @@ fn check_port(
 ) -> Option<()> {
     let cluster = audit.cluster;
     let position = cluster.position(&connection.workload)?;
-    let (member, ports) = (&cluster.members[position], &connection.ports);
-    let transport @ (protocol, port) = Protocol::ALL
-        .into_iter()
-        .find_map(|protocol| Some((protocol, *ports.ports(protocol).next()?.start())))?;
+    let member = &cluster.members[position];
+    let transport @ (protocol, port) = connection.transport()?;
     let may_allow = |pod: &Compiled| {
-        open_rules(cluster, Direction::Ingress, pod).any(|rule| {
-            let allowed = rule.transports(pod.endpoint.named_ports());
-            !allowed.intersection(ports).is_empty()
-                || allowed.contains(Transport::Port(Protocol::Tcp, AMBIENT_TUNNEL_PORT))
-        })
+        open_rules(cluster, Direction::Ingress, pod)
+            .any(|rule| connection.may_match(rule, &pod.endpoint))
     };
     let next = reported.range((Some(position), port, String::new())..).next();
     if member.is_host_network

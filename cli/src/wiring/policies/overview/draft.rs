@@ -9,6 +9,8 @@ use netenf_analysis::suggestion::similar_names;
 use netenf_api::Mode;
 use netenf_derive::declared::Declarations;
 use netenf_learn::Timestamp;
+use netenf_loader::ClusterObjects;
+use netenf_loader::object_source::origin;
 use netenf_objects::index::is_written_by_us;
 use netenf_objects::object::{Diagnostic, PolicyDocument};
 use netenf_objects::{Index, Object};
@@ -18,8 +20,6 @@ use serde_json::Value;
 
 use super::{Inventory, repeated};
 use crate::error::CommandError;
-use crate::wiring::cluster_state::ClusterObjects;
-use crate::wiring::object_source::origin;
 
 /// kubectl's short names of the kinds of policies.
 const SHORT_NAMES: [(&str, &str); 7] = [

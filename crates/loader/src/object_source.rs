@@ -18,10 +18,10 @@ const PLATFORM_LABELS: [(&str, &str); 2] =
     [("addonmanager.kubernetes.io/mode", "Reconcile"), ("app.kubernetes.io/part-of", "flux")];
 
 /// A policy or a Namespace, and where it is from.
-pub(super) type Origin = (PolicyObject, Source);
+pub type Origin = (PolicyObject, Source);
 
 /// `None` for other objects than policies and Namespaces.
-pub(super) fn origin(object: &Object) -> Option<Origin> {
+pub fn origin(object: &Object) -> Option<Origin> {
     match object {
         Object::NetworkPolicy(policy) => {
             let (name, source) = namespaced("NetworkPolicy", &policy.metadata);
@@ -49,14 +49,14 @@ pub(super) fn origin(object: &Object) -> Option<Origin> {
 }
 
 /// The origin of an object with a namespace.
-pub(super) fn namespaced(kind: &str, metadata: &ObjectMeta) -> Origin {
+pub fn namespaced(kind: &str, metadata: &ObjectMeta) -> Origin {
     let namespace = metadata.namespace.as_deref().unwrap_or("default");
     let name = metadata.name.as_deref().unwrap_or_default();
     (PolicyObject::namespaced(kind, namespace, name), source(metadata))
 }
 
 /// The line on which each policy and Namespace of a file begins; none if it cannot be read again.
-pub(crate) fn lines(file: &str, namespace: Option<&str>) -> BTreeMap<ObjectName, usize> {
+pub fn lines(file: &str, namespace: Option<&str>) -> BTreeMap<ObjectName, usize> {
     let mut lines = BTreeMap::new();
     // A pipe has no text the second time, or never ends.
     if Path::new(file).is_file()
@@ -94,7 +94,7 @@ fn has_variable(spec: &impl serde::Serialize) -> bool {
 }
 
 /// The namespace into which an object of Flux, Argo CD or k3s installs what the files do not show.
-pub(super) fn unrendered_namespace(object: &Object) -> Option<String> {
+pub(crate) fn unrendered_namespace(object: &Object) -> Option<String> {
     let Object::Other(document) = object else { return None };
     let (group, _) = document["apiVersion"].as_str()?.split_once('/')?;
     let target = match (group, document["kind"].as_str()?) {

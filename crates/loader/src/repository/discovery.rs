@@ -3,15 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use netenf_learn::wording::{list_some, pluralize};
+
 use super::chart::{self, Release};
 use super::environment;
 use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
-use super::loader::{Family, Loader};
 use super::part::Part;
-use super::tree::{CHART, Tree, kustomization_file};
-use crate::error::CommandError;
-use crate::output::{list_some, pluralize};
+use super::reader::{Family, Reader};
+use super::tree::{Tree, kustomization_file};
+use crate::error::LoadError;
+use crate::template::CHART;
 
 /// Folders whose objects are not deployed with the others.
 const EXAMPLE_FOLDERS: [&str; 8] =
@@ -37,20 +39,20 @@ pub(super) fn discover(
     tree: &Tree<'_>,
     may_render: bool,
     namespace: &str,
-) -> Result<Found, CommandError> {
+) -> Result<Found, LoadError> {
     let (mut candidates, mut used) = kustomizations(tree);
     let unused = tree.files.iter().filter(|file| !used.contains(*file));
     let (objects, others): (Vec<_>, Vec<_>) = unused.partition(|file| tree.has_objects(file));
     let (mut unlisted, loose): (Vec<_>, Vec<_>) =
         objects.into_iter().partition(|file| is_in_kustomization(tree, file));
     candidates.extend(folders(tree, &loose).chain(charts(tree)));
-    let loader = Loader {
+    let reader = Reader {
         tree,
         may_render,
         namespace,
         has_choice: candidates.len() > 1 || !tree.kustomizations.is_empty(),
     };
-    let families = load(&loader, candidates)?;
+    let families = load(&reader, candidates)?;
     let has_gitops = families.iter().any(|family| !family.reached.is_empty());
     let is_plain = !has_gitops && tree.kustomizations.is_empty() && tree.charts.is_empty();
     let mut parts = Vec::new();
@@ -82,8 +84,8 @@ pub(super) fn discover(
 }
 
 /// Loads the candidates that no other one deploys.
-fn load(loader: &Loader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Family>, CommandError> {
-    let tree = loader.tree;
+fn load(reader: &Reader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Family>, LoadError> {
+    let tree = reader.tree;
     // What these deploy need not be rendered by itself.
     candidates.sort_by_key(|candidate| !candidate.may_deploy);
     let (mut families, mut reached) = (Vec::new(), BTreeMap::new());
@@ -107,7 +109,7 @@ fn load(loader: &Loader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Famil
             ..Part::default()
         };
         let mut family =
-            loader.load(Target { folder: Some(folder), method, ..Target::default() }, first)?;
+            reader.load(Target { folder: Some(folder), method, ..Target::default() }, first)?;
         reached.extend(family.reached.iter().map(|path| (path.clone(), families.len())));
         // The bootstrap of a cluster deploys its own files.
         if own.iter().all(|path| family.reached.contains(path)) {

@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 use super::application_set;
 use super::chart::Release;
-use super::tree::{CHART, Tree, items, kustomization_file};
+use super::tree::{Tree, items, kustomization_file};
+use crate::template::CHART;
 
 /// A text without one of these has no such object.
 pub(super) const GROUPS: [&str; 2] = [".toolkit.fluxcd.io/v", "argoproj.io/v1"];

@@ -11,15 +11,15 @@ use super::chart;
 use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::{Manifest, Part};
-use super::tree::{CHART, Tree, documents, kustomization_file};
+use super::tree::{Tree, documents, kustomization_file};
 use super::variables::{Settings, Variables};
-use crate::error::CommandError;
-use crate::wiring::renderer::{Template, needs_rendering};
+use crate::error::LoadError;
+use crate::template::{CHART, Template, needs_rendering};
 
 /// How often one folder may lead to itself, which it does for the bootstrap of a cluster.
 const MAX_REPEATS: usize = 2;
 
-pub(super) struct Loader<'a> {
+pub(super) struct Reader<'a> {
     pub(super) tree: &'a Tree<'a>,
     pub(super) may_render: bool,
     /// The namespace where nothing names one.
@@ -36,9 +36,9 @@ pub(super) struct Family {
     pub(super) reached: BTreeSet<PathBuf>,
 }
 
-impl Loader<'_> {
+impl Reader<'_> {
     /// `first` says how the target is reached.
-    pub(super) fn load(&self, target: Target, first: Part) -> Result<Family, CommandError> {
+    pub(super) fn load(&self, target: Target, first: Part) -> Result<Family, LoadError> {
         let (mut family, mut seen) = (Family::default(), BTreeSet::new());
         let mut waiting = VecDeque::from([(target, first, Vec::new())]);
         let mut settings = Settings::new();
@@ -82,7 +82,7 @@ impl Loader<'_> {
         target: &Target,
         folder: &Path,
         part: &mut Part,
-    ) -> Result<BTreeSet<PathBuf>, CommandError> {
+    ) -> Result<BTreeSet<PathBuf>, LoadError> {
         let tree = self.tree;
         (part.folder, part.namespace) = (tree.shown(folder), target.namespace.clone());
         if target.lacks_values {

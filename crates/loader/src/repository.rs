@@ -12,9 +12,10 @@ use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use super::object_files::read_files;
-use crate::error::CommandError;
-use crate::output::list_some;
+use netenf_learn::wording::list_some;
+
+use crate::error::LoadError;
+use crate::object_files::read_files;
 
 mod application_set;
 mod chart;
@@ -22,17 +23,16 @@ mod discovery;
 mod environment;
 mod gitops;
 mod kustomization;
-mod loader;
 mod part;
+mod reader;
 mod tree;
 mod variables;
 
-pub(super) use part::{Manifest, Part};
-pub(super) use tree::{CHART, KUSTOMIZATIONS};
+pub(crate) use part::{Manifest, Part};
 
 /// The flags for a folder that is a repository.
 #[derive(Debug, Clone, Default, clap::Args)]
-pub(crate) struct RepositoryArgs {
+pub struct RepositoryArgs {
     /// Render the kustomizations and charts in a folder, with kubectl and helm
     #[arg(long)]
     pub(crate) render: bool,
@@ -41,7 +41,7 @@ pub(crate) struct RepositoryArgs {
     exclude: Vec<glob::Pattern>,
     /// One of the alternatives in a folder, such as production
     #[arg(long, value_name = "NAME")]
-    pub(crate) environment: Option<String>,
+    pub environment: Option<String>,
     /// Copies share it, so that each folder is rendered once.
     #[arg(skip)]
     opened: Arc<Mutex<BTreeMap<PathBuf, Arc<Repository>>>>,
@@ -49,19 +49,20 @@ pub(crate) struct RepositoryArgs {
 
 /// What a folder deploys.
 #[derive(Debug)]
-pub(super) struct Repository {
+pub(crate) struct Repository {
     folder: PathBuf,
     parts: Vec<Part>,
     /// The positions of the parts that are deployed together, by name.
     environments: BTreeMap<String, Vec<usize>>,
     /// Whether it has only loose files.
-    pub(super) is_plain: bool,
+    pub(crate) is_plain: bool,
     /// What was skipped.
     notes: Vec<String>,
 }
 
 impl RepositoryArgs {
-    pub(crate) fn is_given(&self) -> bool {
+    /// Whether one of the flags is set.
+    pub fn is_given(&self) -> bool {
         self.render || !self.exclude.is_empty() || self.environment.is_some()
     }
 
@@ -74,7 +75,7 @@ impl RepositoryArgs {
     }
 
     /// The flags for a suggested command. Not every command reads a repository without one of them.
-    pub(super) fn flags(&self) -> Vec<String> {
+    pub(crate) fn flags(&self) -> Vec<String> {
         let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         let render = (self.render || opened.values().any(|repository| !repository.is_plain))
             .then(|| "--render".to_owned());
@@ -84,11 +85,11 @@ impl RepositoryArgs {
     }
 
     /// Reads a folder. `namespace` is that of the charts that nothing installs.
-    pub(super) fn open(
+    pub(crate) fn open(
         &self,
         folder: &Path,
         namespace: Option<&str>,
-    ) -> Result<Arc<Repository>, CommandError> {
+    ) -> Result<Arc<Repository>, LoadError> {
         let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = opened.get(folder) {
             return Ok(Arc::clone(known));
@@ -110,11 +111,11 @@ impl RepositoryArgs {
     }
 
     /// The names of the alternatives in the folders among `paths`; none if there is no choice.
-    pub(crate) fn alternatives(
+    pub fn alternatives(
         &self,
         paths: &[PathBuf],
         namespace: Option<&str>,
-    ) -> Result<Vec<String>, CommandError> {
+    ) -> Result<Vec<String>, LoadError> {
         for path in paths.iter().filter(|path| is_folder(path)) {
             let repository = self.open(path, namespace)?;
             if repository.environments.len() > 1 {
@@ -136,7 +137,7 @@ impl Repository {
     }
 
     /// What was skipped, and what `parts` take from elsewhere.
-    pub(super) fn notes(&self, parts: &[&Part]) -> Vec<String> {
+    pub(crate) fn notes(&self, parts: &[&Part]) -> Vec<String> {
         let unseen: BTreeSet<_> = parts.iter().flat_map(|part| &part.unseen).collect();
         let note = (!unseen.is_empty())
             .then(|| format!("not rendered, so the result may differ: {}", list_some(unseen, 5)));
@@ -144,7 +145,7 @@ impl Repository {
     }
 
     /// The manifests of `parts`. Loose files are in the order of their paths.
-    pub(super) fn manifests<'a>(&self, parts: &[&'a Part]) -> Vec<(&'a Part, &'a Manifest)> {
+    pub(crate) fn manifests<'a>(&self, parts: &[&'a Part]) -> Vec<(&'a Part, &'a Manifest)> {
         let mut all: Vec<_> = parts
             .iter()
             .flat_map(|part| part.manifests.iter().map(move |manifest| (*part, manifest)))
@@ -156,7 +157,7 @@ impl Repository {
     }
 
     /// The parts of the environment of `--environment`, or of the only one.
-    pub(super) fn parts(&self, args: &RepositoryArgs) -> Result<Vec<&Part>, CommandError> {
+    pub(crate) fn parts(&self, args: &RepositoryArgs) -> Result<Vec<&Part>, LoadError> {
         let folder = self.folder.display();
         let message = match args.environment.as_ref().map(|name| self.find(name).ok_or(name)) {
             Some(Ok(positions)) => {
@@ -174,7 +175,7 @@ impl Repository {
             None => format!("{folder} has alternatives that are not deployed together"),
             Some(Err(name)) => format!("{folder} has no environment {name}"),
         };
-        Err(CommandError::usage(message).with_hint(format!(
+        Err(LoadError::usage(message).with_hint(format!(
             "choose with --environment: {}",
             list_some(self.environments.keys(), 20)
         )))
@@ -183,13 +184,16 @@ impl Repository {
 
 impl Manifest {
     /// Passes its name in messages and its text to `read`.
-    pub(super) fn read(
+    pub(crate) fn read(
         &self,
         read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
-    ) -> Result<(), CommandError> {
+    ) -> Result<(), LoadError> {
         match &self.rendered {
             Some(text) => {
-                Ok(read(&format!("{} (rendered)", self.file.display()), &mut text.as_bytes())?)
+                let name = format!("{} (rendered)", self.file.display());
+                read(&name, &mut text.as_bytes()).map_err(|error| {
+                    LoadError::failed(format!("cannot read {name}")).with_cause(error)
+                })
             }
             None => read_files(&self.file, "--filename", read),
         }
@@ -211,6 +215,6 @@ fn without_workloads(
     (!judged.is_empty() && !folders.is_empty()).then(|| format!("not checked: the effect of the policies in {}, since nothing deploys them with a workload; to add them, give them to a further -f", list_some(folders, 5)))
 }
 
-pub(super) fn is_folder(path: &Path) -> bool {
+pub(crate) fn is_folder(path: &Path) -> bool {
     path != Path::new("-") && path.is_dir()
 }

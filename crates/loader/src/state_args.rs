@@ -6,47 +6,49 @@ use clap::ArgGroup;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netenf_objects::Plugin;
 
-use super::renderer::RenderArgs;
+use crate::renderer::RenderArgs;
 
 /// The objects of a cluster, and what they may not show.
 #[derive(Debug, Clone, Default, clap::Args)]
-pub(crate) struct StateArgs {
+pub struct StateArgs {
     /// File or folder with the cluster's objects; - is standard input (repeatable)
     #[arg(long, value_name = "PLACE")]
-    pub(crate) cluster_state: Vec<PathBuf>,
+    pub cluster_state: Vec<PathBuf>,
+    /// What is rendered.
     #[command(flatten)]
-    pub(crate) rendered: RenderArgs,
+    pub rendered: RenderArgs,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser())]
-    pub(crate) enforcer: Option<Plugin>,
+    pub enforcer: Option<Plugin>,
     /// DNS domain of the cluster; by default cluster.local
     #[arg(long, value_name = "DOMAIN")]
-    pub(super) cluster_domain: Option<String>,
+    pub cluster_domain: Option<String>,
 }
 
 /// Parses the value of `--enforcer`.
-pub(super) fn plugin_parser() -> impl TypedValueParser<Value = Plugin> {
+pub fn plugin_parser() -> impl TypedValueParser<Value = Plugin> {
     PossibleValuesParser::new(Plugin::names()).try_map(|name| Plugin::named(&name).ok_or("unknown"))
 }
 
 impl StateArgs {
     /// A group by which these flags need another one.
-    pub(crate) fn requiring(other: &'static str) -> ArgGroup {
+    pub fn requiring(other: &'static str) -> ArgGroup {
         let flags = ["cluster_state", "kustomize", "chart", "enforcer", "cluster_domain"];
         ArgGroup::new("objects").multiple(true).args(flags).requires(other)
     }
 
     /// Adds `-f` and `--filename` as aliases of `--cluster-state`.
-    pub(crate) fn with_filename(flag: clap::Arg) -> clap::Arg {
+    pub fn with_filename(flag: clap::Arg) -> clap::Arg {
         if flag.get_id() == "cluster_state" { flag.short('f').alias("filename") } else { flag }
     }
 
-    pub(crate) fn has_files(&self) -> bool {
+    /// Whether files, a kustomization or a chart are named.
+    pub fn has_files(&self) -> bool {
         !self.cluster_state.is_empty() || !self.rendered.is_empty()
     }
 
     /// The flags besides `--cluster-state`, for a suggested command.
-    pub(crate) fn other_flags(&self) -> Vec<String> {
+    pub fn other_flags(&self) -> Vec<String> {
         let enforcer = self.enforcer.map(|plugin| format!("--enforcer={}", plugin.name));
         let domain =
             self.cluster_domain.as_ref().map(|domain| format!("--cluster-domain={domain}"));

@@ -9,8 +9,8 @@ use std::process::Command;
 use serde_json::{Map, Value, json};
 
 use super::part::Manifest;
-use super::tree::{KUSTOMIZATIONS, Tree, documents, items, kustomization_file};
-use crate::wiring::renderer::{run_quietly, write_file};
+use super::tree::{Tree, documents, items, kustomization_file};
+use crate::template::{KUSTOMIZATIONS, run_quietly, write_file};
 
 /// The most kustomizations that include each other.
 const MAX_DEPTH: usize = 64;

@@ -7,8 +7,8 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::part::Manifest;
-use super::tree::{CHART, Tree, VALUES_FOLDERS, items};
-use crate::wiring::renderer::{run_quietly, write_file};
+use super::tree::{Tree, VALUES_FOLDERS, items};
+use crate::template::{CHART, run_quietly, write_file};
 
 /// The schema may refer to URLs, and the locks to what is left out.
 const LEFT_OUT: [&str; 4] = [".git", "Chart.lock", "requirements.lock", "values.schema.json"];

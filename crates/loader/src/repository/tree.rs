@@ -10,15 +10,9 @@ use netenf_input::Input;
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
 use serde_json::Value;
 
-use crate::error::CommandError;
-use crate::wiring::object_files::object_files;
-
-/// The names under which kustomize finds its file.
-pub(crate) const KUSTOMIZATIONS: [&str; 3] =
-    ["kustomization.yaml", "kustomization.yml", "Kustomization"];
-
-/// The file that makes a folder a chart.
-pub(crate) const CHART: &str = "Chart.yaml";
+use crate::error::LoadError;
+use crate::object_files::object_files;
+use crate::template::{CHART, KUSTOMIZATIONS};
 
 const CHART_FOLDERS: [&str; 6] = ["charts", "ci", "crds", "files", "templates", "tests"];
 
@@ -54,9 +48,9 @@ pub(super) fn parse_pattern(text: &str) -> Result<Pattern, PatternError> {
 }
 
 impl<'a> Tree<'a> {
-    pub(super) fn scan(given: &'a Path, exclude: &'a [Pattern]) -> Result<Self, CommandError> {
+    pub(super) fn scan(given: &'a Path, exclude: &'a [Pattern]) -> Result<Self, LoadError> {
         let failed = |error| {
-            CommandError::failed(format!("cannot read {}", given.display()))
+            LoadError::failed(format!("cannot read {}", given.display()))
                 .with_cause(error)
                 .with_hint("check the rights, or add --exclude")
         };

@@ -6,19 +6,19 @@ use std::sync::Arc;
 
 use netenf_input::Input;
 
-use crate::error::CommandError;
+use crate::error::LoadError;
 
 /// How much of a file is read at once.
 const BUFFER_SIZE: usize = 256 << 10;
 
 /// Passes the name and the text of each file of `path`, which is the value of `flag`, to `read`.
-pub(super) fn read_files(
+pub(crate) fn read_files(
     path: &Path,
     flag: &str,
     read: &mut dyn FnMut(&str, &mut dyn BufRead) -> std::io::Result<()>,
-) -> Result<(), CommandError> {
+) -> Result<(), LoadError> {
     let failed = |error| {
-        CommandError::failed(format!("cannot read {}", path.display()))
+        LoadError::failed(format!("cannot read {}", path.display()))
             .with_cause(error)
             .with_hint(format!("check the name after {flag}"))
     };
@@ -33,7 +33,7 @@ pub(super) fn read_files(
 }
 
 /// The subfolders and the YAML and JSON files of a folder, sorted by name, without hidden ones.
-pub(super) fn object_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
+pub(crate) fn object_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
     let mut paths = std::fs::read_dir(folder)?
         .map(|entry| entry.map(|entry| entry.path()))
         .collect::<Result<Vec<PathBuf>, _>>()?;

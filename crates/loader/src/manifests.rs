@@ -5,35 +5,42 @@ use std::path::{Path, PathBuf};
 use netenf_derive::{Documents, Finding, FindingKind};
 use netenf_objects::object::Detail;
 
-use crate::error::CommandError;
-use crate::wiring::object_files::read_files;
-use crate::wiring::policies::report_note;
-use crate::wiring::renderer::{RenderArgs, require_rendered};
-use crate::wiring::repository::is_folder;
+use crate::error::LoadError;
+use crate::object_files::read_files;
+use crate::renderer::{RenderArgs, Report};
+use crate::repository::is_folder;
+use crate::template::require_rendered;
 
 /// The flags that name manifests.
 #[derive(Debug, clap::Args)]
-pub(super) struct SourceArgs {
+pub struct SourceArgs {
     /// File or folder with manifests; - is standard input (repeatable)
     #[arg(short = 'f', long = "filename", value_name = "PLACE")]
     filename: Vec<PathBuf>,
+    /// What is rendered.
     #[command(flatten)]
-    pub(super) rendered: RenderArgs,
+    pub rendered: RenderArgs,
 }
 
 // === impl SourceArgs ===
 
 impl SourceArgs {
-    pub(super) fn is_empty(&self) -> bool {
+    /// Whether no manifests are named.
+    pub fn is_empty(&self) -> bool {
         self.filename.is_empty() && self.rendered.is_empty()
     }
 
     /// Reads all manifests. Objects without a namespace belong to `namespace`.
-    pub(super) fn read(&self, namespace: &str, detail: Detail) -> Result<Documents, CommandError> {
+    pub fn read(
+        &self,
+        namespace: &str,
+        detail: Detail,
+        report: Report,
+    ) -> Result<Documents, LoadError> {
         let mut documents = Documents::default();
         for path in &self.filename {
             if self.rendered.repository.is_given() && is_folder(path) {
-                self.read_repository(path, &mut documents, (namespace, detail))?;
+                self.read_repository(path, &mut documents, (namespace, detail), report)?;
                 continue;
             }
             require_rendered(path, None)?;
@@ -43,11 +50,11 @@ impl SourceArgs {
         }
         for renderer in self.rendered.renderers(namespace) {
             let (text, known) =
-                (renderer.run()?, documents.objects.len() + documents.findings.len());
+                (renderer.run(report)?, documents.objects.len() + documents.findings.len());
             // Reading from memory does not fail.
             drop(documents.read(&renderer.name(), text.as_slice(), detail, namespace));
             if documents.objects.len() + documents.findings.len() == known {
-                return Err(CommandError::failed(format!(
+                return Err(LoadError::failed(format!(
                     "{} has no Kubernetes objects",
                     renderer.name()
                 ))
@@ -62,7 +69,7 @@ impl SourceArgs {
             .first()
             .map(|first| format!(": {}: {}", first.subject, first.message));
         let source = if self.filename.is_empty() { "the rendered text" } else { "--filename" };
-        Err(CommandError::failed(format!(
+        Err(LoadError::failed(format!(
             "{source} has no Kubernetes objects{}",
             cause.unwrap_or_default()
         ))
@@ -74,10 +81,11 @@ impl SourceArgs {
         folder: &Path,
         documents: &mut Documents,
         (namespace, detail): (&str, Detail),
-    ) -> Result<(), CommandError> {
+        report: Report,
+    ) -> Result<(), LoadError> {
         let repository = self.rendered.repository.open(folder, Some(namespace))?;
         let parts = repository.parts(&self.rendered.repository)?;
-        repository.notes(&parts).iter().for_each(|note| report_note(note));
+        repository.notes(&parts).iter().for_each(|note| report(&format!("note: {note}")));
         let failures = parts.iter().filter_map(|part| {
             Some(Finding::new(FindingKind::Invalid, part.folder.display(), part.failure.as_ref()?))
         });
@@ -97,11 +105,17 @@ impl SourceArgs {
         Ok(())
     }
 
-    pub(super) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {
+    /// Renders the chart once more; nothing if there is none.
+    pub fn render_chart(&self, namespace: &str, report: Report) -> Result<Documents, LoadError> {
         let mut documents = Documents::default();
         if let Some(helm) = self.rendered.helm(namespace) {
             // Reading from memory does not fail.
-            drop(documents.read(&helm.name(), helm.run()?.as_slice(), Detail::All, namespace));
+            drop(documents.read(
+                &helm.name(),
+                helm.run(report)?.as_slice(),
+                Detail::All,
+                namespace,
+            ));
         }
         Ok(documents)
     }
