@@ -30,6 +30,7 @@ const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
 /// Keeps the `FlowSource` up to date while this replica leads.
 pub(crate) struct SourceReporter {
     pub(crate) source: Arc<dyn Source>,
+    pub(crate) backend: netenf_api::Backend,
     pub(crate) state: watch::Receiver<State>,
     pub(crate) status: SharedStatus,
     pub(crate) index: Arc<RwLock<Index>>,
@@ -113,6 +114,7 @@ impl SourceReporter {
                 .collect(),
             node_resolvers: index.node_resolvers().iter().map(ToString::to_string).collect(),
             provider: self.source.name().to_owned(),
+            backend: Some(self.backend),
             endpoint: self.source.endpoint(),
             conditions: conditions(state, status.last_observation, before, now()),
             last_flow: status.last_observation.and_then(api_time),

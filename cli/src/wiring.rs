@@ -16,6 +16,7 @@ pub(crate) mod policies;
 mod progress;
 pub(crate) mod recording;
 pub(crate) mod recording_report;
+pub(crate) mod remembered_objects;
 pub(crate) mod selection;
 pub(crate) mod session;
 pub(crate) mod watch;

@@ -252,12 +252,14 @@ impl Shared {
 /// Starts to learn. The returned channel closes when learning has ended.
 fn start_learning(
     learning: Learning,
+    backend: netenf_api::Backend,
     writer: Writer,
     namespace: String,
     tasks: &mut JoinSet<()>,
 ) -> oneshot::Receiver<()> {
     let is_reported = learning.source.provider() != Provider::Replay;
     let reporter = is_reported.then(|| SourceReporter {
+        backend,
         source: Arc::clone(&learning.source),
         state: learning.source_states.subscribe(),
         status: learning.status.clone(),

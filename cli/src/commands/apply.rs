@@ -15,11 +15,15 @@ use serde_json::Value;
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
-use crate::wiring::derivation::{DeriveArgs, Inputs, is_incomplete, store, summary};
+use crate::wiring::derivation::{
+    DeriveArgs, Inputs, has_agent_for_istio, is_incomplete, other_backend_error, still_blocked,
+    store, summary,
+};
 use crate::wiring::live_flows;
 
 mod check;
 mod execute;
+mod recorded;
 
 use execute::Executor;
 
@@ -55,7 +59,7 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
 pub(crate) struct Args {
     #[command(flatten)]
     input: DeriveArgs,
-    /// Kind of policies; by default native for Cilium and without an agent, otherwise protect
+    /// Kind of policies; by default native for Cilium, with Istio's agent and without any, otherwise protect
     #[arg(long, value_enum, value_name = "FORM")]
     form: Option<Form>,
     /// Apply although these checks fail
@@ -112,6 +116,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             .with_hint("correct it, and run the command again"));
     }
     let form = args.form(cluster, &derivation)?;
+    if form == Form::Protect && has_agent_for_istio(cluster) {
+        return Err(other_backend_error());
+    }
     let language =
         if form == Form::Native { derivation.enforcer.language } else { Language::NetworkPolicy };
     let policies = match form {
@@ -131,12 +138,18 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Form::Protect => backend::for_agent(&policies, Mode::Protect),
     };
     report_leftovers(&derivation, &inputs, &objects);
+    let written = [objects.clone(), backend::default_deny_policies(&derivation, language)].concat();
+    let blocked = still_blocked(&derivation, &inputs, &policies, &written);
+    recorded::report_preflight(global, &derivation, &objects)?;
     let mut plan = order::plan(&derivation, &inputs.manifests.objects, objects, language);
     if args.scheduling_gates {
         order::add_scheduling_gates(&mut plan);
     }
-    let checked = check::run(&derivation, (&policies, language), &inputs, namespace, &args.accept)
-        .and_then(|()| check::secrets(&args.input, &inputs, (cluster, namespace), &args.accept));
+    let checked =
+        check::run(&derivation, (&policies, language), &inputs, namespace, blocked, &args.accept)
+            .and_then(|()| {
+                check::secrets(&args.input, &inputs, (cluster, namespace), &args.accept)
+            });
     if args.dry_run.mode == Some(DryRun::Client) {
         print(&text(&plan))?;
         return checked.map(|()| Exit::Done);
@@ -158,6 +171,10 @@ fn store_proposals(
 ) -> Result<Exit, CommandError> {
     if cluster.leader().is_err() {
         report("next: to narrow the inside, run kubectl netenf install, and then derive --save");
+        return Ok(Exit::Done);
+    }
+    if has_agent_for_istio(cluster) {
+        report("next: to narrow the inside, promote the proposals that the agent learns");
         return Ok(Exit::Done);
     }
     let exit =
@@ -214,7 +231,7 @@ impl Args {
                     .with_hint("upgrade the chart with controller.schedulingGates=true"))
             }
             Some(form) => Ok(form),
-            None if self.scheduling_gates || (!prefers_native && cluster.leader().is_ok()) => {
+            None if self.scheduling_gates || (!prefers_native && cluster.leader().is_ok() && !has_agent_for_istio(cluster)) => {
                 Ok(Form::Protect)
             }
             None => Ok(Form::Native),

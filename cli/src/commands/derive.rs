@@ -3,9 +3,10 @@
 use std::path::PathBuf;
 
 use clap::ValueEnum;
+use netenf_api::Mode;
 use netenf_client::ClientError;
 use netenf_derive::backend::{self, delivery};
-use netenf_derive::{Derivation, NoEnforcer};
+use netenf_derive::{Derivation, Language, NoEnforcer};
 use netenf_objects::object::Detail;
 use serde_json::{Value, json};
 
@@ -13,7 +14,8 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::wiring::derivation::{
-    DeriveArgs, Inputs, Secrets, is_incomplete, lacks_objects, store, summary,
+    DeriveArgs, Inputs, Secrets, has_agent_for_istio, is_incomplete, lacks_objects,
+    other_backend_error, still_blocked, store, summary,
 };
 
 mod audit;
@@ -32,7 +34,8 @@ const CLUSTER: &str = "cluster";
 /// namespace. With --dir or --save it stores proposals instead, together with what was learned.
 /// Without manifests it reads the workloads that run in the namespace.
 ///
-/// Exits with 1 if a document cannot be read or workloads are not rendered; the rest is still used.
+/// Exits with 1 if a document cannot be read, workloads are not rendered, or the policies would deny a
+/// connection that they were written for; the rest is still used.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Begin here: close the boundary of each application, and leave its inside open
@@ -145,6 +148,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut inputs = args.input.read(&namespace, Detail::Declared)?;
     inputs.read_state(&args.cluster_state)?;
     if let Some(cluster) = live.as_ref().and_then(|live| live.cluster.as_ref()) {
+        if args.save && has_agent_for_istio(cluster) {
+            return Err(other_backend_error());
+        }
         if is_running {
             let secrets = if args.read_secrets { Secrets::Read } else { Secrets::Skip };
             let selected = (!global.all_namespaces).then_some(&*namespace);
@@ -256,11 +262,18 @@ impl Args {
             (None, Form::Monitor | Form::Protect) => derivation.agent_policies(),
             (Some(_), _) | (None, Form::Proposal) => derivation.proposals(),
         };
-        let mut exit = if lacks_objects(derivation) { Exit::Negative } else { Exit::Done };
+        let form = if store.is_some() { Form::Proposal } else { self.form };
+        let objects = form.objects(derivation, inputs, &policies);
+        let blocked = still_blocked(derivation, inputs, &policies, &objects);
+        let mut exit = if lacks_objects(derivation) || !blocked.is_empty() {
+            Exit::Negative
+        } else {
+            Exit::Done
+        };
         if let Some(store) = store {
             exit = store::write(store, derivation, &policies, self.dry_run, self.explain, exit)?;
         } else if !self.explain {
-            self.print_objects((derivation, inputs), &policies)?;
+            self.print_objects(derivation, &policies, objects)?;
         }
         // What the proposals lack is left to learning.
         let policies = if self.input.is_for_applications() {
@@ -281,6 +294,10 @@ impl Args {
             summary::report_assumptions(derivation);
         }
         summary::report_counts(derivation, inputs);
+        if !blocked.is_empty() {
+            summary::report_blocked(&blocked);
+            return Ok(exit);
+        }
         summary::report_missing(derivation, &policies);
         summary::report_applications(derivation);
         self.report_next_step(derivation, store.is_some());
@@ -321,30 +338,14 @@ impl Args {
 
     fn print_objects(
         &self,
-        (derivation, inputs): (&Derivation<'_>, &Inputs),
+        derivation: &Derivation<'_>,
         policies: &[netenf_derive::Policy<'_>],
+        mut objects: Vec<Value>,
     ) -> Result<(), CommandError> {
-        let language = derivation.enforcer.language;
-        let mut objects: Vec<Value> = match self.form {
-            Form::Intent => return print(&escaped(&backend::intent::templates(derivation))),
-            Form::Native => inputs.native_policies(derivation, policies, language),
-            Form::Monitor => backend::for_agent(policies, netenf_api::Mode::Monitor),
-            Form::Protect => backend::for_agent(policies, netenf_api::Mode::Protect),
-            Form::Proposal => policies
-                .iter()
-                .filter_map(|it| backend::proposal::object(derivation, it))
-                .map(|it| json!(it))
-                .collect(),
-        };
         match self.form {
-            Form::Native => objects.extend(backend::default_deny_policies(derivation, language)),
-            Form::Protect => objects.extend(backend::default_deny_policies(
-                derivation,
-                netenf_derive::Language::NetworkPolicy,
-            )),
-            Form::Monitor | Form::Proposal | Form::Intent => {
-                store::report_left_out(derivation, policies);
-            }
+            Form::Intent => return print(&escaped(&backend::intent::templates(derivation))),
+            Form::Monitor | Form::Proposal => store::report_left_out(derivation, policies),
+            Form::Native | Form::Protect => {}
         }
         if let Some(tool) = self.order_for {
             let tool = match tool {
@@ -368,5 +369,37 @@ impl Args {
                 .collect::<Result<Vec<_>, _>>()?
                 .join(output::YAML_SEPARATOR),
         })
+    }
+}
+
+// === impl Form ===
+
+impl Form {
+    fn objects(
+        self,
+        derivation: &Derivation<'_>,
+        inputs: &Inputs,
+        policies: &[netenf_derive::Policy<'_>],
+    ) -> Vec<Value> {
+        let with_default_deny = |mut objects: Vec<Value>, language| {
+            objects.extend(backend::default_deny_policies(derivation, language));
+            objects
+        };
+        let language = derivation.enforcer.language;
+        match self {
+            Self::Intent => Vec::new(),
+            Self::Native => {
+                with_default_deny(inputs.native_policies(derivation, policies, language), language)
+            }
+            Self::Monitor => backend::for_agent(policies, Mode::Monitor),
+            Self::Protect => with_default_deny(
+                backend::for_agent(policies, Mode::Protect),
+                Language::NetworkPolicy,
+            ),
+            Self::Proposal => policies
+                .iter()
+                .filter_map(|policy| Some(json!(backend::proposal::object(derivation, policy)?)))
+                .collect(),
+        }
     }
 }

@@ -41,7 +41,7 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 ///
 /// By default these are a NetworkPolicy or, for Istio, an AuthorizationPolicy for each policy in
 /// protect mode. They have the form in which the API server stores them, so that kubectl diff shows
-/// no differences after you apply them.
+/// no differences after you apply them. What they would block is printed on standard error.
 ///
 /// For a policy in monitor mode nothing is exported, because the cluster could enforce it: many
 /// versions of Istio ignore the annotation istio.io/dry-run. Only if --cluster-state shows that every
@@ -129,15 +129,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open(global)?;
     session.require_readable()?;
     let mut selected = args.selection.find(&session, global)?;
-    let index = session.index(&args.state, global)?;
-    // A folder whose counters cannot be read can still be exported.
-    let index = match session.state() {
-        Ok(state) => state.with_enforcement(index),
-        Err(_) => index,
-    };
+    let index = args.select_and_check(&session, global, &mut selected)?;
     let (mut files, mut added) = (Vec::new(), Vec::new());
     let mut skipped = Vec::new();
-    args.namespaces.retain(&mut selected, &index)?;
     let mut target = portable::Target::new(&args.portable, &index);
     for stored in &selected {
         let policy = args.policy(&stored.object);
@@ -211,6 +205,47 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 // === impl Args ===
 
 impl Args {
+    /// Narrows `selected` to the wanted namespaces, and reports the preflight. Returns the objects for
+    /// which the policies are written: never remembered ones, so that each checkout exports the same.
+    fn select_and_check(
+        &self,
+        session: &Session,
+        global: &GlobalArgs,
+        selected: &mut Vec<&Stored>,
+    ) -> Result<Index, CommandError> {
+        // A folder whose counters cannot be read can still be exported.
+        let state = session.state();
+        let has_objects = self.state.has_files() || global.cluster.is_some();
+        let read = || session.preflight_traffic(&self.state, global);
+        if has_objects && state.is_ok() {
+            let traffic = read()?;
+            self.namespaces.retain(selected, &traffic.index)?;
+            session.report_preflight(&self.protecting(selected), Ok(&traffic));
+            return Ok(traffic.index);
+        }
+        let index = session.index(&self.state, global)?;
+        self.namespaces.retain(selected, &index)?;
+        let protecting = self.protecting(selected);
+        match &state {
+            _ if protecting.is_empty() => {}
+            Ok(_) => session.report_preflight(&protecting, read().as_ref()),
+            Err(error) => session.report_preflight(&protecting, Err(error)),
+        }
+        Ok(state.unwrap_or_default().with_enforcement(index))
+    }
+
+    /// The objects that are exported in protect mode.
+    fn protecting<'a>(&self, selected: &[&'a Stored]) -> Vec<&'a Resource> {
+        let objects = selected.iter().map(|stored| &stored.object);
+        objects
+            .filter(|object| {
+                let mode =
+                    if self.form == Form::Wnp { object.mode() } else { object.mode_in_force() };
+                self.assume_protect || mode == Some(Mode::Protect)
+            })
+            .collect()
+    }
+
     /// The policies whose files may be removed if they are no longer exported.
     fn removal_scope(
         &self,

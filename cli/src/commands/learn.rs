@@ -171,6 +171,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             };
             let (outcome, learned) =
                 session.learn(proposals, policies, (&recorded, times), &index, &options)?;
+            session.remember_objects(&recording.state)?;
             print(&args.changes_text(&outcome, &learned, namespaced)?)?;
             (outcome, learned.totals, learned.earlier_window, learned.is_first)
         }

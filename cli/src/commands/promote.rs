@@ -39,7 +39,7 @@ mod preflight_table;
 
   # Protect a workload, and accept that uncovered connections are denied
   kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
-#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["protect", "namespace_selector"]))]
+#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["protect", "resume", "namespace_selector"]))]
 #[command(group = StateArgs::requiring("reading"))]
 #[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
@@ -121,8 +121,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         args.namespaces.retain(&mut found, &traffic.index)?;
     }
     if args.resume {
-        return session
-            .await_agent(global, session.execute(global, netenf_workflow::resume(&found)?)?);
+        let plan = netenf_workflow::resume(&found)?;
+        let protecting: Vec<_> =
+            plan.objects().filter(|object| object.mode() == Some(Mode::Protect)).collect();
+        if !protecting.is_empty() {
+            session.report_preflight(&protecting, traffic.map_or_else(read, Ok).as_ref());
+        }
+        return session.await_agent(global, session.execute(global, plan)?);
     }
     let mut request = args.request();
     request.rechecks |= args.dry_run.mode.is_some()

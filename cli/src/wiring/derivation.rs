@@ -1,20 +1,22 @@
 //! Reads manifests and the cluster's objects, and derives policies from them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
+use netenf_api::Backend;
 use netenf_client::Connection;
 use netenf_derive::{
     Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
-    Symbol,
+    Policy, Symbol,
 };
 use netenf_loader::{SourceArgs, plugin_parser};
 use netenf_objects::Object;
 use netenf_objects::object::{Detail, parse_object};
 use netenf_objects::translation::CILIUM_SETTINGS;
+use serde_json::Value;
 
 use super::cluster_state::report_escaped;
-use super::policies::{ReferencedObjects, report_note};
+use super::policies::{LoadedPolicies, ReferencedObjects, report_note};
 use crate::error::CommandError;
 
 pub(crate) mod store;
@@ -247,6 +249,41 @@ pub(crate) fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
         matches!(object, Object::Deployment(_) | Object::StatefulSet(_) | Object::DaemonSet(_))
     });
     ReferencedObjects { base: cluster.chain(others).collect(), workloads }
+}
+
+/// The declared connections that `objects`, which were written for `policies`, deny all the same.
+pub(crate) fn still_blocked(
+    derivation: &Derivation<'_>,
+    inputs: &Inputs,
+    policies: &[Policy<'_>],
+    objects: &[Value],
+) -> BTreeSet<String> {
+    let parsed = objects
+        .iter()
+        .filter_map(|object| parse_object(object["kind"].as_str()?, object.clone()).ok());
+    let state = super::StateArgs {
+        enforcer: Some(derivation.enforcer),
+        cluster_domain: Some(derivation.options.cluster_domain.clone()),
+        ..super::StateArgs::default()
+    };
+    let written = LoadedPolicies::of(parsed.collect(), referenced_objects(inputs), &state);
+    let blocked =
+        netenf_derive::audit::still_blocked(derivation, policies, &written.for_expected_pods());
+    blocked.into_iter().map(ToString::to_string).collect()
+}
+
+/// Whether the cluster's agent enforces Istio's policies, and so no derived ones.
+pub(crate) fn has_agent_for_istio(cluster: &Connection) -> bool {
+    cluster.flow_source(None).is_some_and(|source| {
+        // Older agents do not name their backend.
+        source.backend.map_or(source.provider == "istio", |backend| backend == Backend::Istio)
+    })
+}
+
+/// The error for derived rules that are meant for such an agent.
+pub(crate) fn other_backend_error() -> CommandError {
+    CommandError::negative("nothing was written: the agent enforces Istio's policies, and derived rules are NetworkPolicies")
+        .with_hint("apply them with --form native, or install the agent with --provider node")
 }
 
 /// Whether a document could not be read, so that the result is incomplete.

@@ -206,11 +206,7 @@ impl PolicyInput {
         let mut objects = ClusterObjects::default();
         objects.index = Index::of(known.base);
         objects.load(self.request(global))?;
-        if !known.workloads.is_empty() {
-            let deployed = objects.index.deployed();
-            known.workloads.into_iter().for_each(|workload| objects.index.apply(workload));
-            objects.index.roll_out(deployed);
-        }
+        roll_out(&mut objects.index, known.workloads);
         objects.notes.iter().for_each(|note| report_note(note));
         add_operands(&mut objects, namespace);
         let (state, files) = objects.policies.split_at(objects.policies_of_state);
@@ -248,6 +244,17 @@ impl Sources {
             ignored,
             is_incomplete: self.is_incomplete,
         }
+    }
+}
+
+/// Replaces the deployed workloads by those of manifests.
+fn roll_out(index: &mut Index, workloads: Vec<Object>) {
+    if !workloads.is_empty() {
+        let deployed = index.deployed();
+        for workload in workloads {
+            index.apply(workload);
+        }
+        index.roll_out(deployed);
     }
 }
 
@@ -396,6 +403,21 @@ impl RecordedSelectors for LoadedPolicies {
 }
 
 impl LoadedPolicies {
+    /// Only `policies`, as if all of them protected.
+    pub(super) fn of(policies: Vec<Object>, known: ReferencedObjects, state: &StateArgs) -> Self {
+        let mut index = Index::of(known.base.into_iter().chain(policies.iter().cloned()));
+        index.assume(state.enforcer, state.cluster_domain.as_deref());
+        roll_out(&mut index, known.workloads);
+        let sources = Sources {
+            index: index.into(),
+            session: None,
+            policies,
+            diagnostics: Vec::new(),
+            is_incomplete: false,
+        };
+        sources.policies(PolicyScope::AssumeProtect)
+    }
+
     /// The recorded connections of the folder.
     fn edges(&self) -> &[ObservedEdge] {
         self.edges.get_or_init(|| {

@@ -27,7 +27,7 @@ pub(crate) struct Recording {
     #[command(flatten)]
     input: FlowInput,
     #[command(flatten)]
-    state: StateArgs,
+    pub(crate) state: StateArgs,
     /// Backend that enforces the policies; chosen from the recording's provider by default
     #[arg(long, value_enum, value_name = "BACKEND")]
     backend: Option<BackendName>,

@@ -41,6 +41,7 @@ pub(crate) struct Session {
     has_all_namespaces: bool,
     edges: OnceCell<Vec<ObservedEdge>>,
     enforcement: OnceCell<netenf_objects::Index>,
+    remembered: OnceCell<netenf_objects::Index>,
     dry_run: Option<DryRun>,
     /// The flags that name the store, if it was opened for a change.
     flags: String,

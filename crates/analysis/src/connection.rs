@@ -22,11 +22,15 @@ use crate::reachability::{Answer, Reachability};
 pub mod bypass;
 pub mod dns;
 pub mod lookup;
+mod needed_rule;
 mod node_firewall;
 pub mod recorded;
 mod route;
+mod service_hop;
 pub(crate) mod sidecar;
 mod unknown_address;
+
+pub use needed_rule::{HopEnd, NeededRule};
 
 /// The namespace and name of the API server's Service.
 pub(crate) const API_SERVICE: (&str, &str) = ("default", "kubernetes");
@@ -96,6 +100,10 @@ struct Hop<'a> {
     alternative: Option<(Ports, &'static str)>,
     /// Set if one end is a domain name.
     name: Option<unknown_address::Name<'a>>,
+    /// Set if the server is a Service that is not translated yet.
+    service: Option<Box<service_hop::CalledService>>,
+    client_end: HopEnd,
+    server_end: HopEnd,
 }
 
 impl Via {
@@ -142,6 +150,16 @@ impl Via {
         }
         services.into_iter().map(|(name, port)| Self::Service { name: name.into(), port }).collect()
     }
+
+    /// Those of `ways` that use one of the `called` ports of a Service; all if none does.
+    pub(crate) fn on_ports(mut ways: Vec<Self>, called: &[u16]) -> Vec<Self> {
+        let is_called =
+            |via: &Self| matches!(via, Self::Service { port, .. } if called.contains(port));
+        if ways.iter().any(is_called) {
+            ways.retain(is_called);
+        }
+        ways
+    }
 }
 
 impl Route<'_> {
@@ -179,11 +197,12 @@ impl Route<'_> {
     pub fn verdict<'r>(&self, reach: &'r Reachability) -> Option<(EdgeVerdict<'r>, Ports)> {
         let verdicts = self.hops().flat_map(|hop| {
             hop.possible_ports().filter_map(move |ports| {
-                let mut verdict = reach.verdict(hop.ends(), ports)?;
+                let (servers, ports) = hop.as_evaluated(reach, ports);
+                let mut verdict = reach.verdict([&hop.clients, &servers], &ports)?;
                 if verdict.is_denied() {
                     verdict.doubt = hop.evaluate(reach).and_then(|answer| answer.doubt);
                 }
-                Some((verdict, ports.clone()))
+                Some((verdict, ports))
             })
         });
         let by_nodes =
@@ -229,8 +248,27 @@ impl Hop<'_> {
         [&self.ports].into_iter().chain(self.alternative.iter().map(|(ports, _)| ports))
     }
 
+    /// The servers and the ports that the engine is asked about.
+    fn as_evaluated(&self, reach: &Reachability, ports: &Ports) -> (Cow<'_, [Endpoint]>, Ports) {
+        let Some(service) = &self.service else {
+            return (Cow::Borrowed(&self.servers), ports.clone());
+        };
+        let on = |port| Ports { egress: Some(port), ..ports.clone() };
+        let (servers, port) = service.as_evaluated(reach, &self.clients, |servers, port| {
+            reach.allows([&self.clients, servers], &on(port))
+        });
+        if servers.first().and_then(Endpoint::as_pod) == Some(&service.pod) {
+            return (servers.into(), on(port));
+        }
+        (servers.into(), Ports { detour: Some(Detour::ServiceAddress(port)), ..on(port) })
+    }
+
     fn is_allowed(&self, reach: &Reachability) -> bool {
-        self.name.is_none() && self.possible_ports().all(|ports| reach.allows(self.ends(), ports))
+        self.name.is_none()
+            && self.possible_ports().all(|ports| {
+                let (servers, ports) = self.as_evaluated(reach, ports);
+                reach.allows([&self.clients, &servers], &ports)
+            })
     }
 
     /// A denial is certain only if the alternative is denied too.
@@ -238,7 +276,10 @@ impl Hop<'_> {
         if let Some(name) = &self.name {
             return name.evaluate(reach, self.ends(), &self.ports);
         }
-        let check = |ports: &Ports| reach.check(&self.clients, &self.servers, ports.clone());
+        let check = |ports: &Ports| {
+            let (servers, ports) = self.as_evaluated(reach, ports);
+            reach.check(&self.clients, &servers, ports)
+        };
         let answer = check(&self.ports)?;
         let Some((ports, reason)) = &self.alternative else { return Some(answer) };
         let other = check(ports)?;

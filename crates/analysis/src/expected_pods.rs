@@ -10,7 +10,8 @@ use netenf_policy::{
     Direction, Doubt, Endpoint, PodEndpoint, PodTraits, Policy, Protocol, TransportSet,
 };
 
-use crate::connection::{Call, Route, Via, lookup};
+use crate::connection::{Call, Route, lookup};
+use crate::preflight::Host;
 use crate::query::QueryContext;
 use crate::reachability::waypoint::Way;
 use crate::reachability::{Answer, EquivalenceClass, Reachability};
@@ -61,18 +62,20 @@ impl<'a> ExpectedPods<'a> {
         self.allowed_between(&self.prepare(direction, client), &self.prepare(direction, server))
     }
 
-    /// What one direction allows to a client that calls the server by these host `names`. Fails if one
+    /// What one direction allows to a client that calls the server as `host`. Fails if one
     /// of the `wanted` ports is not allowed, and may be.
     pub fn allowed_by_service(
         &self,
         direction: Direction,
         ends: [&Endpoint; 2],
-        (wanted, names): (&TransportSet, &[String]),
+        wanted: &TransportSet,
+        host: &Host,
     ) -> Result<TransportSet, Doubt> {
         let QueryContext { index, trust_domain, .. } = self.context;
         let reach = self.side(direction);
         let [clients, servers] = &ends.map(|end| self.as_running(end));
         if direction == Direction::Egress
+            && let Host::Names(names, _) = host
             && lookup::refusal(index, reach, [clients, servers], names).is_some()
         {
             return Ok(TransportSet::default());
@@ -84,7 +87,7 @@ impl<'a> ExpectedPods<'a> {
         let parts = of_waypoints.chain([wanted.clone(), wanted.difference(&allowed)]);
         let ports: BTreeSet<_> = parts.flat_map(|ports| first_ports(&ports)).collect();
         for transport @ (protocol, number) in ports {
-            let ways = Via::declared(index, [clients, servers], transport, names);
+            let ways = host.ways(index, [clients, servers], transport);
             let denials = ways.iter().filter_map(|via| {
                 Route::new(index, trust_domain, Call { clients, servers, transport, via })
                     .denial(reach)
@@ -109,7 +112,7 @@ impl<'a> ExpectedPods<'a> {
     }
 
     /// The pod of a template, with the addresses and the injected proxies of those that run.
-    fn as_running(&self, endpoint: &Endpoint) -> Vec<Endpoint> {
+    pub fn as_running(&self, endpoint: &Endpoint) -> Vec<Endpoint> {
         let endpoint = self.complete(endpoint);
         let Some(template) = endpoint.as_pod().filter(|pod| !pod.labels.is_empty()) else {
             return vec![endpoint];

@@ -42,8 +42,10 @@ pub enum Detour {
     Tunnel(Tunnel),
     /// The pods of this waypoint, as `NAMESPACE/NAME`.
     Waypoint(Arc<str>),
-    /// This port of a Service, which the network plugin checks before it is translated.
-    ServicePort(u16),
+    /// A Service that the network plugin checks before it is translated, and opens by its selector.
+    ServiceSelector,
+    /// This port of such a Service, which only a rule for its address opens.
+    ServiceAddress(u16),
     /// A Service that sends the connection back to the client's own pod.
     Hairpin,
     /// No proxy, since the client excludes the port or address from its own.
@@ -62,9 +64,10 @@ pub(crate) enum Proxy {
 
 impl Ports {
     /// The port that a network policy must allow between the client and the server themselves;
-    /// `None` if the hop is between other pods.
+    /// `None` if the hop has another end.
     pub fn for_rule(&self, direction: Direction) -> Option<u16> {
-        let is_direct = !matches!(self.detour, Some(Detour::Waypoint(_)));
+        let is_direct =
+            !matches!(self.detour, Some(Detour::Waypoint(_) | Detour::ServiceAddress(_)));
         self.at(direction, Layer::Network).filter(|_| is_direct)
     }
 
@@ -108,12 +111,8 @@ impl fmt::Display for Detour {
                 "network policies see the pods of the waypoint {gateway}, on port {}",
                 Tunnel::Ambient.port()
             ),
-            Self::ServicePort(port) => {
-                write!(
-                    formatter,
-                    "the network plugin checks egress on the Service's port {port}, address and selector"
-                )
-            }
+            Self::ServiceSelector => formatter.write_str("the network plugin opens a Service for egress rules that match its selector and its target port"),
+            Self::ServiceAddress(port) => write!(formatter, "the network plugin checks egress on the Service's address and its port {port}"),
             Self::Unproxied => formatter.write_str("an annotation of the client excludes the port or address from its proxy, so it has no mesh identity"),
             Self::Hairpin => formatter.write_str("the pod calls itself through a Service"),
         }

@@ -354,7 +354,7 @@ impl Reachability {
     }
 
     /// The policies that select one of `endpoints`, each once.
-    fn selecting_any<'e>(
+    pub(crate) fn selecting_any<'e>(
         &self,
         endpoints: impl IntoIterator<Item = &'e Endpoint>,
     ) -> Vec<&Arc<Policy>> {

@@ -64,6 +64,9 @@ pub struct FlowSourceSpec {}
 pub struct FlowSourceStatus {
     /// The provider: cilium, calico, istio or node.
     pub provider: String,
+    /// The kind of policies that the agent learns and enforces.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub backend: Option<crate::Backend>,
     /// The address that the agent connects to, or listens on for istio and node.
     pub endpoint: String,
     /// Ready: flows can arrive. Otherwise the message names the cause and the fix.

@@ -106,6 +106,30 @@ pub(crate) fn scan(key: &str, text: &str) -> Vec<Address> {
     scanner.found
 }
 
+/// The usual port of a scheme.
+pub(crate) fn default_port(scheme: &str) -> Option<u16> {
+    Some(match scheme.split('+').next()? {
+        "http" | "ws" => 80,
+        "https" | "wss" | "oci" => 443,
+        "amqp" => 5672,
+        "amqps" => 5671,
+        "ldap" => 389,
+        "ldaps" => 636,
+        "mariadb" | "mysql" => 3306,
+        "memcached" => 11211,
+        "mongodb" => 27017,
+        "mqtt" => 1883,
+        "nats" => 4222,
+        "postgres" | "postgresql" => 5432,
+        "redis" | "rediss" if scheme.ends_with("+sentinel") => 26379,
+        "redis" | "rediss" => 6379,
+        "smtp" => 25,
+        "sqlserver" => 1433,
+        "ssh" => 22,
+        _ => return None,
+    })
+}
+
 /// Whether the arguments of a program have to be read together, as a host and its port.
 pub(crate) fn is_known_command(program: &str) -> bool {
     let name = program.rsplit('/').next().unwrap_or(program);
@@ -140,26 +164,7 @@ impl Address {
 
     /// The usual port of its scheme.
     pub(crate) fn default_port(&self) -> Option<u16> {
-        Some(match self.scheme.as_deref()?.split('+').next()? {
-            "http" | "ws" => 80,
-            "https" | "wss" | "oci" => 443,
-            "amqp" => 5672,
-            "amqps" => 5671,
-            "ldap" => 389,
-            "ldaps" => 636,
-            "mariadb" | "mysql" => 3306,
-            "memcached" => 11211,
-            "mongodb" => 27017,
-            "mqtt" => 1883,
-            "nats" => 4222,
-            "postgres" | "postgresql" => 5432,
-            "redis" | "rediss" if self.scheme.as_deref()?.ends_with("+sentinel") => 26379,
-            "redis" | "rediss" => 6379,
-            "smtp" => 25,
-            "sqlserver" => 1433,
-            "ssh" => 22,
-            _ => return None,
-        })
+        default_port(self.scheme.as_deref()?)
     }
 }
 

@@ -1,6 +1,6 @@
 //! Compares existing policies with what the manifests declare, by the verdicts of the policy engine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
@@ -14,6 +14,7 @@ use crate::derivation::Derivation;
 use crate::edge::Edge;
 use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol};
+use crate::policy::Policy;
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
 
@@ -97,6 +98,31 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &ExpectedPods<'_>) ->
     audit
 }
 
+/// The connections that have rules in `derived`, and that the `written` objects deny all the same.
+pub fn still_blocked<'a>(
+    derivation: &'a Derivation<'a>,
+    derived: &[Policy<'a>],
+    written: &ExpectedPods<'_>,
+) -> Vec<&'a Edge> {
+    let uncovered = derived.iter().flat_map(|policy| &policy.uncovered);
+    let uncovered: BTreeSet<_> = uncovered.map(|item| std::ptr::from_ref(item.edge)).collect();
+    let has_rules = |edge: &&Edge| {
+        derivation.is_accepted(edge)
+            && !derivation.is_of_test(edge)
+            && !uncovered.contains(&std::ptr::from_ref(*edge))
+            // An intent may give a name any addresses.
+            && !matches!(edge.destination, EdgeEnd::DomainName(_))
+    };
+    let is_blocked = |edge: &&Edge| {
+        let denied = denials(derivation, written, edge, &mut BTreeMap::new());
+        denied.into_iter().flatten().any(|direction| {
+            let own = if direction == Direction::Egress { &edge.source } else { &edge.destination };
+            matches!(own, EdgeEnd::Workload(id) if derivation.workloads[id].is_managed)
+        })
+    };
+    derivation.edges.iter().filter(has_rules).filter(is_blocked).collect()
+}
+
 /// The directions in which `policies` deny some of an edge; `None` if one of its ends or the verdict
 /// is unknown.
 pub fn denials(
@@ -114,7 +140,7 @@ pub fn denials(
         (None, EdgeEnd::Symbol(Symbol::ApiServer)) => to_set(Some(Port::API_SERVER[0])),
         (port, _) => to_set(port),
     };
-    let names: Vec<String> = edge.hosts().map(str::to_ascii_lowercase).collect();
+    let host = edge.host();
     let mut is_unknown = false;
     let mut is_denied = |direction| {
         let mut pairs =
@@ -124,8 +150,7 @@ pub fn denials(
                 .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
             let is_name = matches!(target, Endpoint::DomainName(_));
             let ends = [source, if is_name { &target } else { server }];
-            let mut allowed = match policies.allowed_by_service(direction, ends, (&wanted, &names))
-            {
+            let mut allowed = match policies.allowed_by_service(direction, ends, &wanted, &host) {
                 Ok(allowed) => allowed,
                 Err(doubt) => {
                     doubts.insert(doubt.to_string(), !is_name);

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_analysis::connection::restricted_probes;
@@ -13,10 +12,10 @@ use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableC
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, may_declare, read_documents, take_items};
-use netenf_policy::dns::DomainName;
 use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, SIDECAR_PORTS};
 use serde_json::Value;
 
+use crate::rules::find_connections;
 use crate::{
     Confidence, Derivation, Document, Documents, Edge, EdgeEnd, Evidence, Options, Origin, Plugin,
     Rule, Scope, Symbol, Unknown,
@@ -83,7 +82,7 @@ impl Declarations {
             cluster_domain: String::new(),
             ..Options::default()
         };
-        let Ok(derivation) = crate::derive(&self.documents, &[], &options) else {
+        let Ok((derivation, _)) = find_connections(&self.documents, &[], &options) else {
             return Declared::default();
         };
         let operands = derivation.workloads.values().filter(|workload| {
@@ -161,7 +160,7 @@ impl Declarations {
         all.add_running(self.documents.clone());
         let options =
             Options { enforcer: Some(Plugin::OTHER), scope: Scope::Workload, ..options.clone() };
-        let Ok(Derivation { mut edges, .. }) = crate::derive(&all, &[], &options) else {
+        let Ok((Derivation { mut edges, .. }, _)) = find_connections(&all, &[], &options) else {
             return Vec::new();
         };
         edges.retain_mut(|edge| {
@@ -219,7 +218,7 @@ fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedC
 
 fn is_guess(edge: &Edge) -> bool {
     edge.is_hint()
-        || (is_to_unknown_host(edge) && edge.port.is_none() && host(edge) == Host::Unknown)
+        || (is_to_unknown_host(edge) && edge.port.is_none() && edge.host() == Host::Unknown)
 }
 
 fn is_to_unknown_host(edge: &Edge) -> bool {
@@ -275,11 +274,11 @@ fn unchecked_connections(
             direction,
             ports,
             stand_ins,
-            names: match host(edge) {
-                Host::Names(names) if direction == Direction::Egress && edge.port.is_none() => {
+            names: match edge.host() {
+                Host::Names(names, _) if direction == Direction::Egress && edge.port.is_none() => {
                     names
                 }
-                Host::Names(_) | Host::Address | Host::ControlPlane | Host::Unknown => Vec::new(),
+                Host::Names(..) | Host::Address | Host::ControlPlane | Host::Unknown => Vec::new(),
             },
             text,
             fix,
@@ -298,7 +297,7 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
         client: pattern(&edge.source)?,
         server,
         transport: edge.port.map(|port| (port.protocol, port.first)).or(default_port)?,
-        host: host(edge),
+        host: edge.host(),
         place: edge.evidence.first()?.field(),
         certainty: certainty(edge),
         is_port_guessed: edge.evidence.iter().all(|evidence| {
@@ -339,18 +338,6 @@ fn missing_service(edge: &Edge) -> Option<EndpointPattern> {
         _ => (host.as_str(), &*client.namespace),
     };
     Some(EndpointPattern::from_workload(&Workload::new(namespace, "Service", name)))
-}
-
-fn host(edge: &Edge) -> Host {
-    let (addresses, names): (Vec<&str>, Vec<&str>) =
-        edge.hosts().partition(|host| host.parse::<IpAddr>().is_ok());
-    let is_scrape = edge.evidence.iter().all(|evidence| evidence.rule == Rule::Scrape);
-    if names.is_empty() && (is_scrape || !addresses.is_empty()) {
-        return Host::Address;
-    }
-    let names = names.into_iter().filter(|name| DomainName::parse(name).is_some());
-    let names: Vec<String> = names.map(str::to_ascii_lowercase).collect();
-    if names.is_empty() { Host::Unknown } else { Host::Names(names) }
 }
 
 fn pattern(end: &EdgeEnd) -> Option<EndpointPattern> {

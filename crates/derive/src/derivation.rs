@@ -35,8 +35,8 @@ pub struct Derivation<'a> {
     pub internet: BTreeSet<WorkloadId>,
     /// The gaps that the open inside of an application covers. Only proposals list them.
     pub(crate) inner_gaps: Vec<Edge>,
-    /// What clients need to reach the addresses of Services with this enforcer.
-    pub(crate) service_edges: Vec<Edge>,
+    /// What the network needs besides the edges, each with the direction that needs it.
+    pub(crate) hops: Vec<(netenf_api::Direction, Edge)>,
     /// The namespace by which an ingress rule selects the nodes.
     pub(crate) host_namespace: Option<Arc<str>>,
     /// The connections, sorted.

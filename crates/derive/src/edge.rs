@@ -1,8 +1,11 @@
 //! Declared connections, and why each of them exists.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::sync::Arc;
 
+use netenf_analysis::preflight::Host;
+use netenf_policy::dns::DomainName;
 use serde::Serialize;
 
 use crate::document::Document;
@@ -134,6 +137,28 @@ impl Edge {
                 None => rest.split(':').next(),
             }
         })
+    }
+
+    /// What the client calls the server.
+    pub(crate) fn host(&self) -> Host {
+        let (addresses, names): (Vec<&str>, Vec<&str>) =
+            self.hosts().partition(|host| host.parse::<IpAddr>().is_ok());
+        let is_scrape = self.evidence.iter().all(|evidence| evidence.rule == Rule::Scrape);
+        if names.is_empty() && (is_scrape || !addresses.is_empty()) {
+            return Host::Address;
+        }
+        let names = names.into_iter().filter(|name| DomainName::parse(name).is_some());
+        let names: Vec<String> = names.map(str::to_ascii_lowercase).collect();
+        if names.is_empty() { Host::Unknown } else { Host::Names(names, self.called_ports()) }
+    }
+
+    /// The ports in the addresses that declare it; none if one of them names no port.
+    fn called_ports(&self) -> Vec<u16> {
+        let ports = self.evidence.iter().map(|Evidence { matched, .. }| {
+            let written = matched.rsplit(':').next()?.parse().ok();
+            written.or_else(|| crate::address::default_port(matched.split_once("://")?.0))
+        });
+        ports.collect::<Option<_>>().unwrap_or_default()
     }
 
     /// Whether `rule` found it.

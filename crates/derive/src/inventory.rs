@@ -24,14 +24,15 @@ mod workloads;
 /// They get policies only if they are named.
 const SYSTEM_NAMESPACES: [&str; 3] = ["kube-system", "kube-public", "kube-node-lease"];
 
-/// The kinds that show the cluster's DNS, API server, nodes and network plugin.
-const INDEXED_KINDS: [&str; 11] = [
+/// The kinds that show the cluster's DNS, API server, nodes, network plugin and mesh.
+const INDEXED_KINDS: [&str; 12] = [
     "CronJob",
     "DaemonSet",
     "Deployment",
     "EndpointSlice",
     "Endpoints",
     "Job",
+    "Namespace",
     "Node",
     "Pod",
     "ReplicaSet",
@@ -141,9 +142,7 @@ impl<'a> Inventory<'a> {
             self.findings.insert(Finding::new(kind, document.place(), message));
         };
         let has_names = is_namespace_name(&document.namespace) && is_object_name(document.name());
-        if !has_names
-            && (INDEXED_KINDS.contains(&document.kind()) || document.kind() == "Namespace")
-        {
+        if !has_names && INDEXED_KINDS.contains(&document.kind()) {
             let message = format!("{document} has an invalid name or namespace and was left out");
             return report(FindingKind::Invalid, message);
         }

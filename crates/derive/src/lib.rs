@@ -25,6 +25,7 @@ mod document;
 mod edge;
 mod enforcer;
 mod finding;
+mod hops;
 mod inventory;
 mod json;
 mod key;

@@ -108,12 +108,15 @@ impl<'a> Derivation<'a> {
                 }
             }
         }
-        for edge in self.service_edges.iter().filter(|edge| {
-            self.is_accepted(edge) && (is_narrow || !self.needs_no_boundary_rule(edge))
-        }) {
-            for client in self.workloads_at(edge, &edge.source) {
-                if let Some(policy) = policies.get_mut(&(&client.id, Direction::Egress)) {
-                    self.add(policy, edge, &edge.destination, form);
+        for (direction, hop) in &self.hops {
+            let (own, peer) =
+                learned_direction(*direction).subject_and_peer(&hop.source, &hop.destination);
+            if !is_narrow && self.needs_no_boundary_rule(hop) {
+                continue;
+            }
+            for workload in self.workloads_at(hop, own) {
+                if let Some(policy) = policies.get_mut(&(&workload.id, *direction)) {
+                    self.add(policy, hop, peer, form);
                 }
             }
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_learn::ClusterLookup as _;
+use netenf_objects::Index;
 
 use crate::compiler::{Compiler, Edges};
 use crate::derivation::Derivation;
@@ -11,7 +12,7 @@ use crate::edge::Edge;
 use crate::enforcer::{NoEnforcer, find_plugin};
 use crate::inventory::Inventory;
 use crate::options::{Options, Scope};
-use crate::{application, cilium};
+use crate::{application, cilium, hops};
 
 mod connection;
 mod coverage;
@@ -27,7 +28,6 @@ mod replicas;
 mod role_binding;
 mod route;
 mod scrape;
-mod service_address;
 mod shipped_policy;
 mod sidecar;
 mod unknown_clients;
@@ -67,6 +67,18 @@ pub fn derive<'a>(
     cluster: &'a [Document],
     options: &Options,
 ) -> Result<Derivation<'a>, NoEnforcer> {
+    let (mut derivation, mut index) = find_connections(manifests, cluster, options)?;
+    index.assume(Some(derivation.enforcer), Some(&options.cluster_domain));
+    hops::add(&mut derivation, &index);
+    Ok(derivation)
+}
+
+/// The connections without their hops, and the objects that show these.
+pub(crate) fn find_connections<'a>(
+    manifests: &'a Documents,
+    cluster: &'a [Document],
+    options: &Options,
+) -> Result<(Derivation<'a>, Index), NoEnforcer> {
     let mut inventory = Inventory::new(&manifests.objects, cluster, options);
     inventory.index.set_node_resolvers(options.node_resolvers.clone());
     let enforcer = options.enforcer.map_or_else(|| find_plugin(&inventory.index), Ok)?;
@@ -89,12 +101,11 @@ pub fn derive<'a>(
     let (gaps, inner_gaps) = compiler.take_gaps();
     coverage::lower_findings_of_tests(&mut compiler);
 
-    let service_edges = to_list(service_address::edges(&compiler));
     let Compiler { edges, bindings, mut findings, ignored, applications, unroutable, .. } =
         compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
-    Ok(Derivation {
+    let derivation = Derivation {
         enforcer,
         extended_support: inventory
             .index
@@ -113,12 +124,12 @@ pub fn derive<'a>(
         findings: findings.into_iter().collect(),
         skipped,
         applications,
-        service_edges,
+        hops: Vec::new(),
         host_namespace: inventory.index.platform().host_namespace,
         inner_gaps: to_list(inner_gaps),
         internet: BTreeSet::new(),
-    }
-    .with_internet())
+    };
+    Ok((derivation.with_internet(), inventory.index))
 }
 
 fn to_list(edges: Edges) -> Vec<Edge> {

@@ -91,6 +91,16 @@ pub trait ClusterLookup {
         Vec::new()
     }
 
+    /// The addresses of a Service, if its `called` port is not the first that leads to this port of the workload.
+    fn addresses_for_further_port(
+        &self,
+        _workload: &Workload,
+        _port: (Protocol, u16),
+        _called: (&str, u16),
+    ) -> Vec<IpAddr> {
+        Vec::new()
+    }
+
     /// Istio's control plane, if the workload's pods have its sidecar.
     fn istiod_of(&self, _workload: &Workload) -> Option<Workload> {
         None
@@ -325,6 +335,7 @@ forward_queries! {
     platform() -> PlatformNetwork;
     has_default_resolver(workload: &Workload) -> bool;
     service_selectors(workload: &Workload, port: (Protocol, u16)) -> Vec<Labels>;
+    addresses_for_further_port(workload: &Workload, port: (Protocol, u16), called: (&str, u16)) -> Vec<IpAddr>;
     istiod_of(workload: &Workload) -> Option<Workload>;
     mesh_identity(workload: &Workload) -> Option<Arc<str>>;
     linkerd_namespace(workload: &Workload) -> Option<Arc<str>>;

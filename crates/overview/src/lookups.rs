@@ -153,7 +153,7 @@ pub(crate) fn unlisted_names(
     let needed = match (server.namespace.as_deref(), host) {
         (None, _) => server.names.iter().map(ToString::to_string).collect(),
         (Some(_), Host::Address | Host::ControlPlane) => Vec::new(),
-        (Some(_), Host::Names(names)) => {
+        (Some(_), Host::Names(names, _)) => {
             names.iter().map(|name| qualified(cluster, name, &client.id.namespace)).collect()
         }
         (Some(namespace), Host::Unknown) => {

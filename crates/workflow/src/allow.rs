@@ -20,6 +20,7 @@ use crate::message::{Level, RequestError};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
+mod hops;
 mod other_end;
 
 /// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
@@ -78,8 +79,17 @@ pub fn allow<S: StoreView>(
             plan.add_result(object.key(), format!("allows {known}"));
             continue;
         }
-        let allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
+        let mut allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
             .map_err(|refusal| with_next_step(refusal, object, id, by))?;
+        if let Some(lines) = hops::complete(store, object, &mut allowed.object)? {
+            // These guess what the routes show.
+            allowed.warnings.retain(|warning| {
+                !matches!(warning, lifecycle::Warning::Tunnel | lifecycle::Warning::LinkerdProxy)
+            });
+            plan.warnings.extend(
+                lines.iter().map(|line| Level::Info.message(format!("{} {line}", allowed.id))),
+            );
+        }
         let chosen = object.violations().iter().filter(|violation| violation.id == allowed.id);
         if let Some(denial) = describe_unexpected_denials(chosen)
             && object.has_same_spec(&allowed.object)

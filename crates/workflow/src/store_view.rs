@@ -49,6 +49,11 @@ pub trait StoreView {
     /// The connections that policies of others denied. Only a folder keeps them.
     fn denied_by_others(&self) -> Result<Vec<Violation>, Self::Error>;
 
+    /// The cluster's objects; `None` if a folder does not know where they are.
+    fn cluster_objects(&self) -> Result<Option<&netenf_objects::Index>, Self::Error> {
+        Ok(None)
+    }
+
     /// Which extended rules the enforcer enforces; `None` if it is unknown.
     fn extended_support(&self) -> Result<Option<netenf_objects::ExtendedSupport>, Self::Error> {
         Ok(None)

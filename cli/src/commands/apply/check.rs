@@ -28,6 +28,8 @@ pub(super) enum Check {
     Unrendered,
     /// The chart generates new values for Secrets that exist
     Secrets,
+    /// The derived policies deny a connection that they were written for
+    Blocked,
 }
 
 /// Fails if a check fails that is not accepted. `namespace` is the one that the user may always list.
@@ -36,6 +38,7 @@ pub(super) fn run(
     (policies, language): (&[Policy<'_>], Language),
     inputs: &Inputs,
     namespace: &str,
+    blocked: BTreeSet<String>,
     accepted: &[Check],
 ) -> Result<(), CommandError> {
     if inputs.unread.required().contains(&"pods")
@@ -62,7 +65,8 @@ pub(super) fn run(
     let uncovered = uncovered
         .chain(&derivation.gaps)
         .filter(|edge| !matches!(edge.source, EdgeEnd::Unknown(Unknown::Unrendered(_))));
-    let failures: [(Check, BTreeSet<String>); 5] = [
+    let failures: [(Check, BTreeSet<String>); 6] = [
+        (Check::Blocked, blocked),
         (Check::Unrendered, unrendered.map(|finding| finding.subject.clone()).collect()),
         (
             Check::Running,
@@ -171,6 +175,9 @@ impl Check {
             ),
             Self::Uncovered => format!(
                 "these have no rule: {examples}; follow the warnings above, see derive --form intent, or add --accept uncovered"
+            ),
+            Self::Blocked => format!(
+                "these would be denied in spite of their rules: {examples}; add the manifests of what is on their way, or add --accept blocked"
             ),
             Self::Secrets => format!(
                 "these would get new ones: {examples}; give the present ones with --values, or add --accept secrets"

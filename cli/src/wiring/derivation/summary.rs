@@ -41,6 +41,16 @@ pub(crate) fn report_warnings(derivation: &Derivation<'_>, policies: &[Policy<'_
     }
 }
 
+/// Names the connections that the written policies deny.
+pub(crate) fn report_blocked(blocked: &BTreeSet<String>) {
+    for connection in blocked {
+        report(&escaped(&format!("error: the derived policies deny {connection}")));
+    }
+    report(
+        "hint: add what is on its way, such as a waypoint or a Service's address, with -f or --cluster-state",
+    );
+}
+
 /// Says whether anything is known to be missing.
 pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>]) {
     let ports =

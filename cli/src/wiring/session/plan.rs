@@ -145,6 +145,18 @@ impl StoreView for Session {
         }
     }
 
+    fn cluster_objects(&self) -> Result<Option<&Index>, CommandError> {
+        if self.is_cluster() {
+            return self.enforcement().map(Some);
+        }
+        if self.remembered.get().is_none() {
+            let index =
+                read_index(&self.or_remembered(&StateArgs::default()), None, None, &self.reporter)?;
+            self.remembered.get_or_init(|| index);
+        }
+        Ok(self.remembered.get().filter(|index| !index.is_empty()))
+    }
+
     fn extended_support(&self) -> Result<Option<ExtendedSupport>, CommandError> {
         Ok(self.enforcement()?.extended_support())
     }

@@ -11,7 +11,7 @@ use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::proposal::{LearningResult, ObservedEdge};
 use netenf_loader::ClusterObjects;
 use netenf_objects::Index;
-use netenf_store::ResourceKey;
+use netenf_store::{Resource, ResourceKey};
 use netenf_workflow::{Level, UserMessage};
 
 use super::Session;
@@ -21,6 +21,7 @@ use crate::wiring::StateArgs;
 use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::cluster_state::{into_index, read_index, request};
 use crate::wiring::learned_state::{LearnedState, StateFiles};
+use crate::wiring::remembered_objects;
 
 impl Session {
     /// What the folder keeps of its recordings. It is empty for a cluster.
@@ -52,6 +53,20 @@ impl Session {
         violations
     }
 
+    /// Lets a folder remember where the objects of `state` are.
+    pub(crate) fn remember_objects(&self, state: &StateArgs) -> Result<(), CommandError> {
+        let Some(store) = self.folder().filter(|_| self.dry_run.is_none()) else { return Ok(()) };
+        remembered_objects::save(store.folder(), state)
+    }
+
+    /// `state`, or if it names no objects, those that the folder remembers.
+    pub(super) fn or_remembered(&self, state: &StateArgs) -> StateArgs {
+        let store = self.folder().filter(|_| !state.has_files());
+        store
+            .and_then(|store| remembered_objects::load(store.folder(), state, &self.reporter))
+            .unwrap_or_else(|| state.clone())
+    }
+
     /// The objects of `--cluster-state`, or without it those of the cluster.
     pub(crate) fn index(
         &self,
@@ -72,7 +87,7 @@ impl Session {
         state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
-        self.traffic_with(self.index(state, global)?)
+        self.traffic_with(self.index(&self.or_remembered(state), global)?)
     }
 
     pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
@@ -83,6 +98,20 @@ impl Session {
         let state = self.state()?;
         self.reporter.send(state.warning().map(|text| Level::Warning.message(text)));
         Ok(state.traffic(index))
+    }
+
+    /// Reports what `objects` would block. That this is unknown does not stop the command.
+    pub(crate) fn report_preflight(
+        &self,
+        objects: &[&Resource],
+        traffic: Result<&RecordedTraffic, &CommandError>,
+    ) {
+        self.reporter.send(match traffic {
+            Ok(traffic) => netenf_workflow::preflight_warnings(self, objects, traffic),
+            Err(error) => vec![
+                Level::Warning.message(format!("the preflight did not run: {}", error.describe())),
+            ],
+        });
     }
 
     /// The recorded and the declared traffic for a preflight, with a warning if the source hides
@@ -96,7 +125,7 @@ impl Session {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
         objects.declarations = Some(Declarations::new(namespace));
-        objects.load(request(state, cluster, namespace))?;
+        objects.load(request(&self.or_remembered(state), cluster, namespace))?;
         let Declared { connections: declared, unchecked, .. } =
             objects.declarations.take().map(Declarations::into_expected).unwrap_or_default();
         let index = into_index(objects, &self.reporter);

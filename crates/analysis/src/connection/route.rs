@@ -11,11 +11,12 @@ use netenf_policy::{
 };
 
 use super::node_firewall::NodeFirewalls;
+use super::service_hop::CalledService;
 use super::unknown_address::Name;
-use super::{Call, Hop, Route, Via, is_api_server};
+use super::{Call, Hop, HopEnd, Route, Via, is_api_server};
 use crate::hop::unproxied::{Target, as_client, may_skip_proxy};
 use crate::hop::{Detour, Ports, Proxy, opaque_ports, with_family};
-use crate::reachability::waypoint::{at, behind, pods_of};
+use crate::reachability::waypoint::{at, behind, pods_of, selector_of};
 
 const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
 const HAIRPIN_DOUBT: &str =
@@ -54,7 +55,7 @@ impl<'a> Router<'a> {
         let server_groups = by_proxy(servers, Direction::Ingress, |server| {
             server.skips_proxy(Direction::Ingress, Transport::Port(protocol, port))
         });
-        for clients in &by_proxy(clients.into(), Direction::Egress, skips) {
+        for clients in &self.by_labels(by_proxy(clients.into(), Direction::Egress, skips)) {
             for servers in &server_groups {
                 let mut direct = self.direct(clients, servers);
                 if skips_proxy && clients.0 == Proxy::None && servers.0 != Proxy::None {
@@ -130,20 +131,13 @@ impl<'a> Router<'a> {
         let is_proxied = protocol == Protocol::Tcp && *client != Proxy::None;
         let tunnel = client.tunnel_to(*server).filter(|tunnel| is_proxied && tunnel.carries(port));
         match (self.call.via, tunnel) {
-            (Via::Recording, _) | (Via::Address | Via::MeshRecording, None) => {}
+            (Via::Recording, _) | (_, None) => {}
             (Via::Address | Via::MeshRecording | Via::Service { .. }, Some(tunnel)) => {
                 hop.ports = plain.on_network(Some(tunnel.port()), Some(Detour::Tunnel(tunnel)));
                 let is_opaque =
                     |server| opaque_ports(server).contains(Transport::Port(protocol, port));
                 if tunnel == Tunnel::Linkerd && !servers.iter().all(is_opaque) {
                     hop.alternative = Some((plain, LINKERD_DOUBT));
-                }
-            }
-            (&Via::Service { port: called, .. }, None) => {
-                // A proxy chooses the pod itself, so the plugin does not see the Service.
-                if self.plugin.compat.service_ports && !is_proxied && called != port {
-                    let detour = Some(Detour::ServicePort(called));
-                    hop.ports = Ports { egress: Some(called), detour, ..plain };
                 }
             }
         }
@@ -157,22 +151,61 @@ impl<'a> Router<'a> {
         let is_proxied = self.call.transport.0 == Protocol::Tcp && client != Proxy::None;
         let server =
             direct.servers.first().filter(|_| self.plugin.compat.service_ports && !is_proxied)?;
-        let service = match server.as_pod() {
-            Some(pod) => Endpoint::Pod(self.index.as_service(pod, name)?),
-            None if is_api_server(self.index, &direct.servers, self.call.transport) => {
-                Endpoint::Address(self.index.checked_api_service()?.ip())
+        let (protocol, target) = self.call.transport;
+        let to = |server, detour| {
+            let ports = Ports {
+                protocol,
+                egress: Some(*port),
+                ingress: None,
+                mesh: None,
+                detour: Some(detour),
+            };
+            Hop::new(direct.clients.clone(), vec![server], ports)
+        };
+        let hop = if let Some(pod) = server.as_pod()
+            && let Some(seen) = self.index.as_service(pod, name)
+        {
+            let own = self.index.service_ports(pod, protocol).filter(|(own, ..)| *own == &**name);
+            let ports = own.map(|(_, port, target)| (port, target)).collect();
+            let service = CalledService { pod: seen.clone(), protocol, port: *port, target, ports };
+            let detour = if service.is_first_port() {
+                Detour::ServiceSelector
+            } else {
+                Detour::ServiceAddress(*port)
+            };
+            Hop { service: Some(service.into()), ..to(Endpoint::Pod(seen), detour) }
+        } else {
+            // A Service without a selector is open only by its address.
+            let address = match server.as_pod() {
+                Some(pod) => *self.index.service_addresses(&pod.namespace, name).first()?,
+                None if is_api_server(self.index, &direct.servers, self.call.transport) => {
+                    self.index.checked_api_service()?.ip()
+                }
+                None => return None,
+            };
+            Hop {
+                server_end: HopEnd::Address(address),
+                ..to(Endpoint::Address(address), Detour::ServiceAddress(*port))
             }
-            None => return None,
         };
-        let detour = Some(Detour::ServicePort(*port));
-        let ports = Ports {
-            egress: direct.ports.egress.take(),
-            ingress: None,
-            mesh: None,
-            detour,
-            ..direct.ports
+        direct.ports.egress = None;
+        Some(hop)
+    }
+
+    /// Splits clients that may have different rules, if these decide how a Service is evaluated.
+    fn by_labels(&self, groups: Vec<Group<'a>>) -> Vec<Group<'a>> {
+        if !self.plugin.compat.service_ports || !matches!(self.call.via, Via::Service { .. }) {
+            return groups;
+        }
+        let key = |client: &Endpoint| {
+            client.as_pod().map(|pod| (pod.namespace.clone(), pod.labels.clone()))
         };
-        Some(Hop::new(direct.clients.clone(), vec![service], ports))
+        let mut split = Vec::new();
+        for (proxy, clients) in groups {
+            let alike = clients.chunk_by(|client, next| key(client) == key(next));
+            split.extend(alike.map(|clients| (proxy, clients.to_vec().into())));
+        }
+        split
     }
 
     /// The test for the only address family of the called Service, if an end may be dual-stack.
@@ -257,8 +290,13 @@ impl<'a> Router<'a> {
         let on =
             |port| network.on_network(Some(port), Some(Detour::Waypoint(waypoint.gateway.clone())));
         let port = Proxy::Waypoint.tunnel_to(server).map_or(self.call.transport.1, Tunnel::port);
-        hops.push(Hop::new(clients, pods.clone(), on(Tunnel::Ambient.port())));
-        hops.push(Hop::new(pods, servers, on(port)));
+        let (namespace, labels) = selector_of(waypoint);
+        let proxy = HopEnd::Proxy(namespace, labels);
+        hops.push(Hop {
+            server_end: proxy.clone(),
+            ..Hop::new(clients, pods.clone(), on(Tunnel::Ambient.port()))
+        });
+        hops.push(Hop { client_end: proxy, ..Hop::new(pods, servers, on(port)) });
         hops
     }
 }
@@ -275,6 +313,9 @@ impl<'a> Hop<'a> {
             ports,
             alternative: None,
             name: None,
+            service: None,
+            client_end: HopEnd::Own,
+            server_end: HopEnd::Own,
         }
     }
 }

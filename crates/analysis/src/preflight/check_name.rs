@@ -70,7 +70,7 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 19] = [
+    pub const ACCEPTED_BY_NAME: [Self; 20] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
@@ -90,6 +90,7 @@ impl CheckName {
         Self::Source,
         Self::Restart,
         Self::Unverified,
+        Self::Clients,
     ];
 
     /// Whether `--accept` also accepts a warning of the check.

@@ -3,6 +3,7 @@
 
 use std::cell::LazyCell;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use ipnet::IpNet;
 use netenf_api::UncoveredReason;
@@ -12,7 +13,7 @@ use netenf_policy::{
     Direction, Endpoint, Entity, Peer, PodSet, Policy, Port, Protocol, Rule, Transport,
 };
 use netenf_proposals::backend::Body;
-use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::{Resource, delivered_by};
 use netenf_proposals::text::NextStep;
 
 use super::selectors::{missed_pods, target};
@@ -62,6 +63,7 @@ impl<'a> ClusterChecks<'a> {
                 self.hidden_clients(policy),
                 self.tunnel(policy),
                 self.linkerd(policy),
+                self.synced_applications(policy),
             ]
         });
         let selectors = self.selectors(object, policy.as_ref());
@@ -170,7 +172,8 @@ impl<'a> ClusterChecks<'a> {
         let blocks = policy.ingress.iter().flatten().flat_map(blocks).map(|(block, _)| block);
         let blocks: Vec<String> =
             blocks.filter(|block| block.prefix_len() > 0).map(ToString::to_string).collect();
-        if blocks.is_empty() {
+        // If the addresses of the nodes are known, their calls are evaluated instead.
+        if blocks.is_empty() || self.index.has_node_tunnels() {
             return None;
         }
         let services = self
@@ -255,6 +258,30 @@ impl<'a> ClusterChecks<'a> {
             Some(format!("calls of {} through {waypoint} would be denied", own.name()))
         });
         warning(CheckName::Waypoint, "workloads whose waypoint has no rule", details.collect())
+    }
+
+    /// The policies of applications that would keep the pods open, since a sync restores their selectors.
+    fn synced_applications(&self, policy: &Policy) -> Option<Check> {
+        let namespace = policy.object.key().0;
+        let details = self.index.application_policies(namespace).filter_map(|object| {
+            let tool = delivered_by(self.index.application_metadata(object)?)?;
+            let own = Arc::new(policy.clone());
+            let others = || {
+                self.index
+                    .promoted_policies(namespace)
+                    .filter(|native| native.object.key() != policy.object.key())
+            };
+            let wanted = self.index.updated_application_policy(object, others().chain([&own]))?;
+            (self.index.updated_application_policy(object, others()) != Some(wanted))
+                .then(|| format!("{object}, which {tool} manages"))
+        });
+        let check = warning(
+            CheckName::Open,
+            "policies that keep these pods open after each sync",
+            details.collect(),
+        )?;
+        let hint = "in Git, give them the podSelector that kubectl netenf export prints, or accept with --accept open";
+        Some(Check { hint: Some(hint.to_owned()), ..check })
     }
 
     /// Policies of other APIs that apply in the namespace.
@@ -344,13 +371,9 @@ fn direction_name(direction: Direction) -> &'static str {
 }
 
 /// A warning with its details, of which only the first are listed; `None` without any.
-pub(super) fn warning(name: CheckName, message: &str, mut details: Vec<String>) -> Option<Check> {
+pub(super) fn warning(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
-    let more = details.len().saturating_sub(MAX_DETAILS);
-    if more > 0 {
-        details.truncate(MAX_DETAILS);
-        details.push(format!("and {more} more"));
-    }
+    let details = first_details(details);
     (!details.is_empty()).then_some(Check {
         name,
         result: CheckResult::Warn,
@@ -358,6 +381,16 @@ pub(super) fn warning(name: CheckName, message: &str, mut details: Vec<String>) 
         hint: None,
         details,
     })
+}
+
+/// The first details, and a line that counts the others.
+pub(super) fn first_details(mut details: Vec<String>) -> Vec<String> {
+    let more = details.len().saturating_sub(MAX_DETAILS);
+    if more > 0 {
+        details.truncate(MAX_DETAILS);
+        details.push(format!("and {more} more"));
+    }
+    details
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use netenf_learn::{ClusterLookup as _, PeerType, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::Server;
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Endpoint, Protocol};
+use netenf_policy::{Endpoint, Policy, Protocol, Transport};
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
@@ -60,8 +60,8 @@ pub enum Certainty {
 pub enum Host {
     /// An IP address, so it needs no DNS lookup.
     Address,
-    /// Each of these names, which may be short ones.
-    Names(Vec<String>),
+    /// Each of these names, which may be short ones, with the ports that it is known to call there.
+    Names(Vec<String>, Vec<u16>),
     /// Its proxy knows the server as its control plane.
     ControlPlane,
     /// The objects do not say.
@@ -100,7 +100,9 @@ pub(super) enum Cause {
     /// It was seen with a node or the API server.
     SeenAddress,
     /// The client called this Service.
-    Service { namespace: String, name: String },
+    Service { namespace: String, name: String, port: Option<u16> },
+    /// Nodes forward the calls of outside clients to this Service, with their own addresses.
+    Forwarded(String),
     /// The client has a proxy that needs its control plane.
     Sidecar,
     /// This field declares it.
@@ -196,13 +198,18 @@ pub(super) fn through_services(
         .chain(assumed.iter().map(String::as_str))
     {
         let (name, port) = service.split_once(':').unwrap_or((service, ""));
-        let servers = servers(index, (namespace, name), port.parse().ok(), transport);
+        let called = port.parse().ok();
+        let servers = servers(index, (namespace, name), called, transport);
         found.extend(by_workload(servers).map(|(server, port)| ExpectedConnection {
             recorded: Some((client.name.clone(), seen_server.clone(), transport)),
             client: client.clone(),
             server,
             transport: (transport.0, port),
-            cause: Cause::Service { namespace: namespace.to_owned(), name: name.to_owned() },
+            cause: Cause::Service {
+                namespace: namespace.to_owned(),
+                name: name.to_owned(),
+                port: called,
+            },
         }));
     }
     Some(found)
@@ -291,6 +298,42 @@ pub(super) fn declared(
     })
 }
 
+/// The calls that nodes forward through their tunnels, to the exposed ports that `policy` opens for
+/// some networks.
+pub(super) fn forwarded(index: &Index, policy: &Policy) -> Vec<ExpectedConnection> {
+    let mut found = Vec::new();
+    let for_networks = policy
+        .ingress
+        .iter()
+        .flatten()
+        .filter(|rule| rule.peers.iter().any(|peer| peer.blocks().next().is_some()));
+    for rule in for_networks.filter(|_| index.has_node_tunnels()) {
+        let Some(nodes) = Party::new("nodes".to_owned(), index.node_endpoints()) else { break };
+        for workload in index.selected_by(&policy.object.key().0.into(), &policy.subject.pods) {
+            let Some(server) = Party::of_workload(index, &workload) else { continue };
+            let Some(pod) = server.endpoints[0].as_pod() else { continue };
+            let allowed = rule.transports(&pod.ports);
+            let targets = Protocol::ALL.into_iter().flat_map(|protocol| {
+                index.service_ports(pod, protocol).map(move |(.., target)| (protocol, target))
+            });
+            for transport @ (protocol, port) in targets {
+                if allowed.contains(Transport::Port(protocol, port))
+                    && let Some(service) = index.exposing_service(&workload, port, protocol)
+                {
+                    found.push(ExpectedConnection {
+                        client: nodes.clone(),
+                        server: server.clone(),
+                        transport,
+                        cause: Cause::Forwarded(service),
+                        recorded: None,
+                    });
+                }
+            }
+        }
+    }
+    found
+}
+
 fn peer_name(peer: &PeerRef) -> String {
     if PeerType::from(&peer.kind) == PeerType::ApiServer {
         API_SERVER.to_owned()
@@ -311,7 +354,9 @@ impl Host {
     ) -> Vec<Via> {
         match self {
             Self::Address | Self::ControlPlane => vec![Via::Address],
-            Self::Names(names) => Via::declared(index, ends, transport, names),
+            Self::Names(names, ports) => {
+                Via::on_ports(Via::declared(index, ends, transport, names), ports)
+            }
             Self::Unknown => Via::declared(index, ends, transport, &[]),
         }
     }
@@ -329,7 +374,8 @@ impl ExpectedConnection {
         let cause = match &self.cause {
             Cause::Seen => ", with the labels that the pods have now".to_owned(),
             Cause::SeenAddress => ", at its current addresses".to_owned(),
-            Cause::Service { namespace, name } => {
+            Cause::Forwarded(service) => format!(", for outside clients of the Service {service}"),
+            Cause::Service { namespace, name, .. } => {
                 format!(", behind the Service {namespace}/{name}")
             }
             Cause::Sidecar => ", without which its proxy does not start".to_owned(),
@@ -348,11 +394,12 @@ impl ExpectedConnection {
     pub(super) fn ways(&self, index: &Index) -> Vec<Via> {
         let ends = [&self.client.endpoints[..], &self.server.endpoints];
         match &self.cause {
-            Cause::Service { name, .. } => {
-                Via::declared(index, ends, self.transport, std::slice::from_ref(name))
-            }
+            Cause::Service { name, port, .. } => Via::on_ports(
+                Via::declared(index, ends, self.transport, std::slice::from_ref(name)),
+                port.as_slice(),
+            ),
             Cause::Declared(_, host) => host.ways(index, ends, self.transport),
-            Cause::Sidecar => vec![Via::Address],
+            Cause::Sidecar | Cause::Forwarded(_) => vec![Via::Address],
             Cause::Seen | Cause::SeenAddress => vec![Via::Recording],
         }
     }

@@ -1,5 +1,7 @@
 //! Writes the rule that would allow an expected connection, for a hint.
 
+use std::collections::BTreeMap;
+
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::{Index, NAMESPACE_NAME};
 use netenf_policy::{
@@ -9,28 +11,69 @@ use netenf_proposals::render;
 use serde_json::{Value, json};
 
 use super::expected::{API_SERVER, ExpectedConnection, Party};
+use crate::connection::{Call, HopEnd, Route};
 use crate::hop::{Detour, Ports};
 
-/// The field of the spec, and the rule for it; `None` if the peer is not known well enough.
+/// The rules, each with its field of the spec; none if the peer is not known well enough.
 pub(super) fn write(
     index: &Index,
     connection: &ExpectedConnection,
     (layer, direction): (Layer, Direction),
     ports: &Ports,
-) -> Option<(&'static str, Value)> {
+) -> Vec<(&'static str, Value)> {
     if layer == Layer::Mesh {
-        return Some(("istio.rules", mesh_rule(connection, ports)?));
+        return Vec::from_iter(mesh_rule(connection, ports).map(|rule| ("istio.rules", rule)));
     }
-    let ports = [json!({"port": ports.for_rule(direction)?, "protocol": ports.protocol.name()})];
     let (field, key, party) = match direction {
         Direction::Ingress => ("kubernetes.ingress", "from", &connection.client),
         Direction::Egress => ("kubernetes.egress", "to", &connection.server),
     };
-    if let Some(peer) = extended_peer(index, party) {
-        return Some(("extendedRules", json!({"peer": peer, "ports": ports})));
+    let rules =
+        peers_by_port(index, connection, direction).into_iter().filter_map(|(port, ends)| {
+            let ports = [json!({"port": port, "protocol": ports.protocol.name()})];
+            if let Some(peer) = extended_peer(index, party) {
+                return Some(("extendedRules", json!({"peer": peer, "ports": ports})));
+            }
+            let peers = ends.into_iter().flat_map(|end| match end {
+                HopEnd::Own => peers(index, party),
+                HopEnd::Address(address) => {
+                    vec![json!({"ipBlock": {"cidr": ipnet::IpNet::from(address).to_string()}})]
+                }
+                HopEnd::Proxy(namespace, labels) | HopEnd::Service(namespace, labels) => {
+                    vec![pod_peer(&namespace, &Selector::of_labels(labels))]
+                }
+            });
+            let peers: Vec<Value> = peers.collect();
+            (!peers.is_empty()).then(|| (field, json!({key: peers, "ports": ports})))
+        });
+    rules.collect()
+}
+
+/// What one end needs on all ways of the connection.
+fn peers_by_port(
+    index: &Index,
+    connection: &ExpectedConnection,
+    direction: Direction,
+) -> BTreeMap<u16, Vec<HopEnd>> {
+    let ExpectedConnection { client, server, transport, .. } = connection;
+    let mut found = BTreeMap::<u16, Vec<HopEnd>>::new();
+    for via in &connection.ways(index) {
+        let call = Call {
+            clients: &client.endpoints,
+            servers: &server.endpoints,
+            transport: *transport,
+            via,
+        };
+        let rules = Route::new(index, None, call).needed_rules().into_iter();
+        for rule in rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own)
+        {
+            let peers = found.entry(rule.port).or_default();
+            if !peers.contains(&rule.peer) {
+                peers.push(rule.peer);
+            }
+        }
     }
-    let peers = peers(index, party);
-    (!peers.is_empty()).then(|| (field, json!({key: peers, "ports": ports})))
+    found
 }
 
 /// Only a rule without sources allows a client outside the mesh.
@@ -89,6 +132,10 @@ fn peers(index: &Index, party: &Party) -> Vec<Value> {
     if selector.is_empty() {
         return Vec::new();
     }
-    let namespace = json!({"matchLabels": {NAMESPACE_NAME: &*pod.namespace}});
-    vec![json!({"namespaceSelector": namespace, "podSelector": render::selector(&selector)})]
+    vec![pod_peer(&pod.namespace, &selector)]
+}
+
+fn pod_peer(namespace: &str, pods: &Selector) -> Value {
+    let namespace = json!({"matchLabels": {NAMESPACE_NAME: namespace}});
+    json!({"namespaceSelector": namespace, "podSelector": render::selector(pods)})
 }

@@ -111,11 +111,16 @@ impl<'a> Outlook<'a> {
         let checks_services =
             index.network_plugin().is_some_and(|plugin| plugin.compat.service_ports);
         let mut known = HashSet::new();
-        for mut connection in expected_connections(stored, index, traffic, &outside) {
+        let forwarded = new.iter().flat_map(|policy| expected::forwarded(index, policy));
+        for mut connection in
+            expected_connections(stored, index, traffic, &outside).into_iter().chain(forwarded)
+        {
             // Then a recording does not show what policies see.
-            let is_untranslated =
-                checks_services && matches!(connection.cause, Cause::Service { .. });
-            if known.insert((connection.key(), is_untranslated)) {
+            let untranslated = match &connection.cause {
+                Cause::Service { name, port, .. } if checks_services => Some((name.clone(), *port)),
+                _ => None,
+            };
+            if known.insert((connection.key(), untranslated)) {
                 let clients = &mut connection.client.endpoints;
                 *clients = context.with_identities(std::mem::take(clients));
                 outlook.evaluate(&connection, &sides);
@@ -227,6 +232,9 @@ impl<'a> Outlook<'a> {
     fn check(&self, policy: &Policy, name: CheckName, findings: &[&Finding]) -> Option<Check> {
         let message = match name {
             CheckName::Blocked => "connections of its pods that other policies deny",
+            CheckName::Clients => {
+                "calls that nodes forward with their own addresses, and that would be denied"
+            }
             CheckName::Declared => "declared connections that would be denied",
             CheckName::Endpoints => "current endpoints that would be denied",
             CheckName::Sidecar => "connections of sidecars that would be denied",
@@ -237,9 +245,9 @@ impl<'a> Outlook<'a> {
         let mut opens_port = false;
         let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
         for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
-            let side = direction.map(|direction| (policy.tier.layer, direction));
-            if let Some((field, rule)) =
-                side.and_then(|side| missing_rule::write(self.index, connection, side, ports))
+            let Some(direction) = *direction else { continue };
+            for (field, rule) in
+                missing_rule::write(self.index, connection, (policy.tier.layer, direction), ports)
             {
                 opens_port |= policy.tier.layer == Layer::Mesh && rule.get("from").is_none();
                 rules.entry(field).or_default().insert(rule.to_string());
@@ -360,6 +368,7 @@ impl Finding {
             (None, _) => CheckName::Blocked,
             (Some(_), Cause::Seen) => CheckName::Selectors,
             (Some(_), Cause::SeenAddress | Cause::Service { .. }) => CheckName::Endpoints,
+            (Some(_), Cause::Forwarded(_)) => CheckName::Clients,
             (Some(_), Cause::Sidecar) => CheckName::Sidecar,
             (Some(_), Cause::Declared(..)) => CheckName::Declared,
         }

@@ -9,6 +9,7 @@ use netenf_proposals::render;
 use netenf_proposals::text::describe_unexpected_denials;
 use netenf_proposals::text::shell_word;
 
+use super::cluster::first_details;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 use crate::monitor::{DeniedTraffic, to_violation};
 
@@ -111,14 +112,16 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
     let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
     let namespace = input.object.key().namespace;
+    let open = denied.iter().zip(&accepted).filter(|(_, accepted)| accepted.is_none());
+    let details = first_details(open.map(|((traffic, _), _)| connection(traffic)).collect());
     if names.is_empty() {
-        return failure(CheckName::Traffic, message, hint);
+        return Check { details, ..failure(CheckName::Traffic, message, hint) };
     }
     let names = Vec::from_iter(names).join(" ");
     let hint = format!(
         "promote {names} -n {namespace} together with it, which allows some of them; {hint}"
     );
-    failure(CheckName::Traffic, message, hint)
+    Check { details, ..failure(CheckName::Traffic, message, hint) }
 }
 
 /// Fails for denials of an earlier time in protect mode, which an evaluation does not show.

@@ -12,6 +12,8 @@ use super::equivalence::EquivalenceClass;
 use super::{AllowedTransports, Reachability};
 use crate::hop::Proxy;
 
+const GATEWAY_NAME: &str = "gateway.networking.k8s.io/gateway-name";
+
 /// The part of a way through a waypoint that does not depend on the client.
 pub(crate) struct Way {
     waypoint: Waypoint,
@@ -44,14 +46,14 @@ pub fn at(waypoint: &Waypoint, server: &Endpoint) -> Endpoint {
 /// The pods of a waypoint. Manifests have only its Gateway, so one with Istio's labels stands for
 /// them.
 pub(crate) fn pods_of(index: &Index, waypoint: &Waypoint) -> Vec<Endpoint> {
-    let (namespace, name) = waypoint.gateway.split_once('/').unwrap_or_default();
-    let (namespace, gateway) = (namespace.into(), ("gateway.networking.k8s.io/gateway-name", name));
-    let running = index.endpoints_with_labels(&namespace, Labels::from_iter([gateway]));
+    let (namespace, selector) = selector_of(waypoint);
+    let running = index.endpoints_with_labels(&namespace, selector.clone());
     if !running.is_empty() {
         return running;
     }
+    let name = selector.value(GATEWAY_NAME).unwrap_or_default();
     let labels = Labels::from_iter([
-        gateway,
+        (GATEWAY_NAME, name),
         ("gateway.istio.io/managed", "istio.io-mesh-controller"),
         ("istio.io/dataplane-mode", "none"),
     ]);
@@ -131,4 +133,10 @@ impl Reachability {
 
 fn representatives(classes: &[EquivalenceClass]) -> impl Iterator<Item = &Endpoint> {
     classes.iter().map(|class| &class.endpoints()[0])
+}
+
+/// The namespace of a waypoint, and the labels that select its pods.
+pub(crate) fn selector_of(waypoint: &Waypoint) -> (std::sync::Arc<str>, Labels) {
+    let (namespace, name) = waypoint.gateway.split_once('/').unwrap_or_default();
+    (namespace.into(), Labels::from_iter([(GATEWAY_NAME, name)]))
 }

@@ -66,7 +66,10 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         let Some(type_) = value.text("spec.type") else { continue };
         let clients = match type_ {
             "LoadBalancer" => load_balancer_clients(compiler, service),
-            "NodePort" => vec![client],
+            "NodePort" => {
+                report_hidden_clients(compiler, service);
+                vec![client]
+            }
             _ => continue,
         };
         let evidence = Evidence::new(Rule::Exposure, service.document, "spec.type").matching(type_);
@@ -77,6 +80,24 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
                 compiler.connect(&client, service, PortChoice::All, &evidence.matching("Cluster"));
             }
         }
+    }
+}
+
+/// Warns if only some networks may use a node port, and the pods see nodes instead.
+fn report_hidden_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>) {
+    let clients = compiler.bindings.get(&Symbol::NodePortClients);
+    let is_narrow = clients.is_some_and(|clients| {
+        clients
+            .iter()
+            .all(|client| matches!(client.peer, EdgeEnd::Block(block) if block.prefix_len() > 0))
+    });
+    if is_narrow
+        && service.document.value.at(TRAFFIC_POLICY) != "Local"
+        && !cilium::is_base_of(compiler.enforcer)
+    {
+        let message = "nodes may replace the addresses of its clients with their own; \
+                       set externalTrafficPolicy: Local, or declare nodes in an intent";
+        compiler.report(FindingKind::Unsupported, service.describe(), message);
     }
 }
 

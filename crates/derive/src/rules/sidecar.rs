@@ -8,7 +8,6 @@ use netenf_policy::Labels;
 
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
-use crate::finding::FindingKind;
 use crate::json::Fields as _;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
@@ -21,8 +20,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
     if !workload.is_managed || workload.template_path.is_none() {
         return;
     }
-    let (inventory, source) = (compiler.inventory, EdgeEnd::Workload(workload.id.clone()));
-    let namespace = &inventory.namespaces[&workload.id.namespace];
+    let inventory = compiler.inventory;
     let annotations = workload.template().labels("metadata.annotations");
     if has_istio_sidecar(compiler, workload) {
         add_control_plane(
@@ -50,15 +48,6 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
             );
         }
     }
-    let is_ambient =
-        [&workload.labels, namespace].iter().find_map(|it| it.value("istio.io/dataplane-mode"));
-    let tunnel = match (is_ambient, has_linkerd) {
-        (Some("ambient"), _) => "Istio's ambient mode sends its traffic to port 15008",
-        (_, true) => "Linkerd sends its traffic to port 4143",
-        _ => return,
-    };
-    let message = format!("{tunnel}, which gets no rule; declare it in an intent");
-    compiler.report(FindingKind::Unsupported, source, message);
 }
 
 pub(super) fn has_istio_sidecar(compiler: &Compiler<'_, '_>, workload: &Workload<'_>) -> bool {

@@ -213,14 +213,14 @@ impl MergedEdges {
         names
     }
 
-    /// The ports of the services that clients used.
+    /// The names and ports of the services that clients used.
     pub(super) fn service_ports<D: ClusterLookup>(
         &self,
         edge: &MergedEdge,
         learner: &Learner<D>,
-    ) -> BTreeSet<u16> {
+    ) -> BTreeSet<(Arc<str>, u16)> {
         let services = self.members(edge, learner).flat_map(|totals| &totals.services);
-        services.filter_map(|service| service.port).collect()
+        services.filter_map(|service| Some((service.name.clone(), service.port?))).collect()
     }
 
     /// The smallest pair of pod names.

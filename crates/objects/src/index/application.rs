@@ -7,7 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{
+    LabelSelector, LabelSelectorRequirement, ObjectMeta,
+};
 use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_policy::{Direction, Labels, Layer, Operator, Policy, PolicyObject, Selector};
 
@@ -28,6 +30,11 @@ impl Index {
     /// Whether it is a NetworkPolicy for an application.
     pub fn is_application_policy(&self, object: &PolicyObject) -> bool {
         self.applications.contains_key(object)
+    }
+
+    /// The metadata of such a policy.
+    pub fn application_metadata(&self, object: &PolicyObject) -> Option<&ObjectMeta> {
+        Some(&self.applications.get(object)?.metadata)
     }
 
     /// The NetworkPolicies of a namespace that were written for policies in protect mode.
@@ -83,10 +90,15 @@ impl Index {
         let object = &policy.model.object;
         let narrowed = || {
             self.applications.get(object)?;
-            let mut promoted: Vec<_> =
-                ours.into_iter().filter(|own| own.object.namespace == object.namespace).collect();
+            // If a policy is in force, the stored selector counts: a sync may have undone the agent's change.
+            let in_force = || self.promoted_policies(object.key().0);
+            let is_new = |own: &&Arc<Policy>| {
+                own.object.namespace == object.namespace
+                    && in_force().all(|native| native.object.key() != own.object.key())
+            };
+            let mut promoted: Vec<_> = ours.into_iter().filter(is_new).collect();
             promoted.first()?;
-            promoted.extend(self.promoted_policies(object.key().0));
+            promoted.extend(in_force().filter(|native| self.has_left_application(object, native)));
             self.updated_application_policy(object, promoted)?.spec?.pod_selector
         };
         let Some(selector) = narrowed() else { return self.adapt_indexed(policy) };

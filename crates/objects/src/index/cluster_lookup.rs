@@ -143,6 +143,22 @@ impl ClusterLookup for Index {
             .collect()
     }
 
+    fn addresses_for_further_port(
+        &self,
+        workload: &Workload,
+        port: (Protocol, u16),
+        called: (&str, u16),
+    ) -> Vec<IpAddr> {
+        let Some(pod) = self.first_pod(workload) else { return Vec::new() };
+        let leading =
+            self.services_to(&pod, port).into_iter().filter(|(name, _)| *name == called.0);
+        if leading.skip(1).any(|further| further == called) {
+            self.service_addresses(&pod.namespace, called.0)
+        } else {
+            Vec::new()
+        }
+    }
+
     fn istiod_of(&self, workload: &Workload) -> Option<Workload> {
         let namespace =
             Arc::from(self.istiod_namespaces().first().copied().unwrap_or("istio-system"));

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_api::Backend;
 use netenf_learn::ClusterLookup as _;
-use netenf_policy::{Condition, Layer, MeshMode, PodEndpoint, Policy, Port, Protocol, Truth};
+use netenf_policy::{Condition, Layer, MeshMode, PodEndpoint, Policy, Truth};
 
 use super::Index;
 use crate::enforcer::{DetectedPlugin, Enforcer};
@@ -112,7 +112,7 @@ impl Index {
     }
 }
 
-/// The most ports and ranges of one protocol in a rule of a network policy.
+/// The most ports and ranges of all protocols in a rule of a network policy.
 fn most_ports(policy: &Policy) -> usize {
     let rules = policy
         .ingress
@@ -120,14 +120,5 @@ fn most_ports(policy: &Policy) -> usize {
         .chain(&policy.egress)
         .flatten()
         .filter(|_| policy.tier.layer == Layer::Network);
-    let counts = rules.flat_map(|rule| {
-        Protocol::ALL.map(|protocol| {
-            rule.ports
-                .iter()
-                .flatten()
-                .filter(|port| matches!(port, Port::Protocol(own) if own.protocol == protocol))
-                .count()
-        })
-    });
-    counts.max().unwrap_or_default()
+    rules.map(|rule| rule.ports.as_ref().map_or(0, Vec::len)).max().unwrap_or_default()
 }

@@ -46,6 +46,17 @@ impl Index {
         vec![client.clone()]
     }
 
+    /// Whether the objects show with which addresses nodes call the pods of other nodes.
+    pub fn has_node_tunnels(&self) -> bool {
+        self.address_matching.is_none_or(|matching| matching.nodes)
+            && self.nodes.values().any(|node| !node.tunnel_sources.is_empty())
+    }
+
+    /// All nodes.
+    pub fn node_endpoints(&self) -> Vec<Endpoint> {
+        self.nodes.keys().filter_map(|name| self.endpoint_of_node(name)).collect()
+    }
+
     /// The addresses of the API server, and those of the tunnels of its nodes.
     pub fn api_server_with_tunnels(&self) -> Vec<IpAddr> {
         let addresses = self.api_server().map(|target| target.addresses).unwrap_or_default();

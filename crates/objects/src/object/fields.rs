@@ -135,6 +135,7 @@ pub(super) fn used_fields(kind: &str, text: &[u8]) -> &'static Fields {
 pub(super) fn declared_fields(kind: &str) -> &'static Fields {
     match kind {
         "CustomResourceDefinition" => &DEFINITION,
+        "Node" => &NODE,
         _ => &WITHOUT_STATUS,
     }
 }

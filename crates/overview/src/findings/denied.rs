@@ -86,7 +86,7 @@ fn address<'a>(link: &Link<'a>) -> Option<([usize; 2], &'a str)> {
 
 /// The server of a call by name, and the place of that name.
 fn setting<'a>(link: &Link<'a>) -> Option<(usize, &'a str)> {
-    let declared = link.declared.filter(|declared| matches!(declared.host, Host::Names(_)))?;
+    let declared = link.declared.filter(|declared| matches!(declared.host, Host::Names(..)))?;
     Some((link.members[1]?, &declared.place))
 }
 

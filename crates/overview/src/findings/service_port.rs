@@ -94,9 +94,7 @@ fn is_mistake(
         .iter()
         .any(|server| cluster.index.declares_port(&cluster.members[*server].id, port, protocol));
     let is_used = audit.traffic.using(rule).any(|link| link.is_seen() && link.edge.port == port);
-    let is_before_translation = rule.direction == Direction::Egress
-        && cluster.index.network_plugin().is_some_and(|plugin| plugin.compat.service_ports);
-    !is_declared && !is_used && !is_before_translation && !allows_target(cluster, rule, translation)
+    !is_declared && !is_used && !allows_target(cluster, rule, translation)
 }
 
 /// Whether the policy allows the Service's target for a peer of the rule.

@@ -99,7 +99,7 @@ pub(crate) fn refused_lookup(
     edge: &ObservedEdge,
     host: &Host,
 ) -> Option<String> {
-    let Host::Names(names) = host else { return None };
+    let Host::Names(names, _) = host else { return None };
     let client = cluster.member(&edge.source.peer).filter(|client| !client.is_host_network)?;
     let server = domain_name(edge);
     client.pods.iter().find_map(|pod| {

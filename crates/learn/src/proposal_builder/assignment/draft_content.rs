@@ -28,7 +28,8 @@ use crate::totals::ObservationTotals;
 use crate::wording::list_some;
 
 /// The note on rules for a service's own port.
-const SERVICE_PORT_NOTE: &str = "compat: the network plugin checks the service's own port too";
+const SERVICE_PORT_NOTE: &str =
+    "compat: only a rule for its address opens this port of the Service";
 
 const SERVICE_LABELS_NOTE: &str = "compat: it allows all pods with the labels of the Service, whose address would otherwise stay closed";
 
@@ -114,15 +115,21 @@ impl<D: ClusterLookup> Assigner<'_, D> {
                     details.notes.insert(Tunnel::Linkerd.note().into());
                 }
                 details.is_ephemeral = self.is_ephemeral(traffic.destination, port);
-                let additional_ports = self.additional_ports(entry, side, port);
+                self.add_further_service_ports(draft, entry, side, port);
+                let tunnel = self.tunnel(side, port);
                 let is_dns = self.is_dns(side, port);
                 details.addresses.extend(peer.address);
                 for rule in rules {
                     let peer = peer::with_rule_address(&peer, &rule);
                     dns_rules.extend(is_dns.then(|| DnsRule::new(&rule, &peer, port)));
-                    for (port, note) in &additional_ports {
-                        let details = additional_port_details(&details, note);
-                        draft.add_rule(rule.clone(), peer.clone(), *port, details);
+                    if let Some(tunnel) = tunnel {
+                        let details = additional_port_details(&details, tunnel.note());
+                        draft.add_rule(
+                            rule.clone(),
+                            peer.clone(),
+                            (port.0, tunnel.port()),
+                            details,
+                        );
                     }
                     draft.add_rule(rule, peer, port, details.clone());
                 }
@@ -219,28 +226,28 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         }
     }
 
-    /// Ports that the rule also needs because of the network plugin or the mesh, with notes.
-    fn additional_ports(
-        &self,
-        entry: u32,
-        side: Side,
-        port: RulePort,
-    ) -> Vec<(RulePort, &'static str)> {
-        let service_ports = self.service_ports(entry, side, port).into_iter();
-        let service_ports = service_ports.map(|number| ((port.0, number), SERVICE_PORT_NOTE));
-        let tunnel = self.tunnel(side, port).map(|tunnel| ((port.0, tunnel.port()), tunnel.note()));
-        service_ports.chain(tunnel).collect()
-    }
-
-    /// The services' own ports that clients used, if the network plugin checks them too.
-    fn service_ports(&self, entry: u32, side: Side, port: RulePort) -> BTreeSet<u16> {
-        let TrafficEntry::Edge(_, edge) = self.entry(entry) else { return BTreeSet::new() };
+    /// A rule for pods opens only the first port of a Service that leads to their port.
+    fn add_further_service_ports(&self, draft: &mut Draft, entry: u32, side: Side, port: RulePort) {
         if side.direction == Direction::Ingress || !self.learner.config.compat.service_ports {
-            return BTreeSet::new();
+            return;
         }
-        let mut ports = self.merged.service_ports(edge, self.learner);
-        ports.remove(&port.1);
-        ports
+        let TrafficEntry::Edge(_, edge) = self.entry(entry) else { return };
+        let Some(server) = self.learner.identities[side.peer as usize].identity.workload() else {
+            return;
+        };
+        for (name, called) in self.merged.service_ports(edge, self.learner) {
+            for address in
+                self.learner.cluster.addresses_for_further_port(server, port, (&name, called))
+            {
+                let peer = peer::from_identity(&Identity::External(address));
+                draft.add_infrastructure(
+                    RulePeer::Block(address.into()),
+                    peer,
+                    (port.0, called),
+                    Some(SERVICE_PORT_NOTE),
+                );
+            }
+        }
     }
 
     /// Prepares an uncovered entry. Outside peers are grouped by DNS name, or by address if they

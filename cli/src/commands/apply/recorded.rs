@@ -1,0 +1,51 @@
+//! Reports what the agent has seen of running workloads, and their derived policies would block.
+
+use netenf_api::{Backend, GROUP, Mode, VERSION, WorkloadNetworkPolicy};
+use netenf_derive::{Derivation, backend};
+use netenf_store::Resource;
+use serde_json::{Value, json};
+
+use crate::args::GlobalArgs;
+use crate::error::CommandError;
+use crate::wiring::StateArgs;
+use crate::wiring::session::Session;
+
+/// Runs the preflight, if the cluster has recorded traffic. `written` are the policies that are applied.
+pub(super) fn report_preflight(
+    global: &GlobalArgs,
+    derivation: &Derivation<'_>,
+    written: &[Value],
+) -> Result<(), CommandError> {
+    if !derivation.workloads.values().any(|workload| workload.is_managed && workload.is_running) {
+        return Ok(());
+    }
+    let session = Session::open_if_installed(global, &mut Vec::new())?;
+    let Some(session) = session.filter(|session| !session.listing().objects.is_empty()) else {
+        return Ok(());
+    };
+    let documents = if derivation.applications.is_empty() {
+        backend::for_agent(&derivation.agent_policies(), Mode::Protect)
+    } else {
+        written.to_vec()
+    };
+    let objects: Vec<Resource> = documents.into_iter().filter_map(to_policy).collect();
+    let mut traffic = session.preflight_traffic(&StateArgs::default(), global);
+    if let Ok(traffic) = &mut traffic {
+        // The manifests replace what these workloads declare now, and have checks of their own.
+        traffic.declared.clear();
+        traffic.unchecked.clear();
+    }
+    session.report_preflight(&Vec::from_iter(&objects), traffic.as_ref());
+    Ok(())
+}
+
+/// `None` for a policy of a network plugin.
+fn to_policy(mut document: Value) -> Option<Resource> {
+    if document["kind"] == "NetworkPolicy" {
+        let spec = document["spec"].take();
+        document["apiVersion"] = format!("{GROUP}/{VERSION}").into();
+        document["kind"] = "WorkloadNetworkPolicy".into();
+        document["spec"] = json!({"backend": Backend::Kubernetes, "mode": Mode::Protect, "direction": spec["policyTypes"][0], "kubernetes": spec});
+    }
+    serde_json::from_value::<WorkloadNetworkPolicy>(document).ok().map(Resource::from)
+}

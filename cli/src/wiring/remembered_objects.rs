@@ -1,0 +1,93 @@
+//! Remembers from which files a folder has learned the cluster's objects.
+//!
+//! Paths belong to one checkout, so they are kept out of Git.
+
+use std::path::{Component, Path, PathBuf};
+
+use netenf_objects::Plugin;
+use netenf_store::PlainFolder;
+use netenf_workflow::Level;
+use serde::{Deserialize, Serialize};
+
+use super::StateArgs;
+use crate::error::CommandError;
+use crate::output::{self, Reporter, list_some};
+
+const FOLDER: &str = ".netenf/local";
+const FILE: &str = "objects.json";
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Remembered {
+    /// Relative to the folder, so that both can be moved together.
+    cluster_state: Vec<PathBuf>,
+    enforcer: Option<String>,
+    cluster_domain: Option<String>,
+}
+
+/// Remembers the files of `state`, or forgets the former ones if these objects cannot be read again.
+pub(crate) fn save(folder: &Path, state: &StateArgs) -> Result<(), CommandError> {
+    if !state.has_files() {
+        return Ok(());
+    }
+    let local = PlainFolder::new(folder.join(FOLDER))?;
+    let is_rendered = !state.rendered.is_empty() || state.rendered.repository.is_given();
+    let paths: Option<Vec<_>> =
+        state.cluster_state.iter().map(|path| relative(path, folder)).collect();
+    match paths {
+        Some(cluster_state) if !is_rendered => {
+            let enforcer = state.enforcer.map(|plugin| plugin.name.to_owned());
+            let remembered = Remembered {
+                cluster_state,
+                enforcer,
+                cluster_domain: state.cluster_domain.clone(),
+            };
+            local.write(".gitignore", "*\n")?;
+            local.write(FILE, &output::json(&remembered)?)?;
+        }
+        _ if folder.join(FOLDER).join(FILE).exists() => local.remove(FILE)?,
+        _ => {}
+    }
+    Ok(())
+}
+
+/// `given` with the remembered files, which are reported; `None` if there are none.
+pub(super) fn load(folder: &Path, given: &StateArgs, reporter: &Reporter) -> Option<StateArgs> {
+    let text = PlainFolder::new(folder.join(FOLDER)).ok()?.read(FILE).ok()??;
+    let remembered: Remembered = serde_json::from_str(&text).ok()?;
+    let mut cluster_state = Vec::new();
+    for path in remembered.cluster_state.iter().map(|path| folder.join(path)) {
+        let Some(found) = relative(&path, Path::new(".")) else {
+            let text = format!(
+                "the folder was learned with the objects of {}, which is gone",
+                path.display()
+            );
+            reporter.send([Level::Warning.message(text)]);
+            return None;
+        };
+        cluster_state.push(found);
+    }
+    let names = list_some(cluster_state.iter().map(|path| path.display().to_string()), 3);
+    reporter.send([Level::Note.message(format!("using the objects of {names}, as learn did"))]);
+    Some(StateArgs {
+        cluster_state,
+        enforcer: given.enforcer.or_else(|| Plugin::named(&remembered.enforcer?)),
+        cluster_domain: given.cluster_domain.clone().or(remembered.cluster_domain),
+        ..StateArgs::default()
+    })
+}
+
+/// The way from `base` to a file or folder; `None` if it is missing, or a pipe.
+fn relative(path: &Path, base: &Path) -> Option<PathBuf> {
+    let (path, base) = (path.canonicalize().ok()?, base.canonicalize().ok()?);
+    if !(path.is_file() || path.is_dir()) || path.to_str().is_none() {
+        return None;
+    }
+    let common =
+        path.components().zip(base.components()).take_while(|(own, other)| own == other).count();
+    if common <= 1 || path == base {
+        return Some(path);
+    }
+    let up = base.components().skip(common).map(|_| Component::ParentDir);
+    Some(up.chain(path.components().skip(common)).collect())
+}
