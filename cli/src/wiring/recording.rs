@@ -243,6 +243,7 @@ fn feed(
 ) -> Result<ReadRecording, CommandError> {
     let mut recorded = RecordedTime::default();
     let mut learner: Option<(Provider, Backend, Learner<Arc<Index>>)> = None;
+    let mut cluster = None;
     let mut bar = progress::Bar::new();
     let (mut times, mut left_out) = (FlowTimes::default(), 0);
     while let Some(item) = replay.next()? {
@@ -264,6 +265,7 @@ fn feed(
         let Some((_, _, learner)) = &mut learner else { continue };
         if matches!(provider, Provider::Node | Provider::Log(_)) {
             require_objects(&item, index)?;
+            require_one_cluster(&item, &mut cluster)?;
         }
         observe(learner, &item.record);
         if let Record::Flow(observation) = &item.record
@@ -289,6 +291,7 @@ fn feed(
         Some((_, _, learner)) => learner,
         None => Learner::new(configure(backend(Provider::Hubble)?)?, Arc::clone(index)),
     };
+    learner.release_forwarded_requests(None);
     for _ in 0..summary.bad {
         learner.add_error();
     }
@@ -306,6 +309,23 @@ fn require_objects(item: &Item, index: &Index) -> Result<(), CommandError> {
     }
     Err(CommandError::usage(format!("{}: the recording names no pods", item.location))
         .with_hint(format!("run {GetState} > state.yaml, and add --cluster-state state.yaml")))
+}
+
+/// Fails for a flow of another cluster than the `first`. Its workloads may have the same names.
+fn require_one_cluster(item: &Item, first: &mut Option<Arc<str>>) -> Result<(), CommandError> {
+    let Record::Flow(flow) = &item.record else { return Ok(()) };
+    let Some(cluster) = &flow.log_cluster else { return Ok(()) };
+    let first = first.get_or_insert_with(|| Arc::clone(cluster));
+    if first == cluster {
+        return Ok(());
+    }
+    Err(CommandError::usage(format!(
+        "{}: the log mixes the clusters {first} and {cluster}",
+        item.location
+    ))
+    .with_hint(
+        "read it again with a filter on resource.labels.cluster_name and resource.labels.location",
+    ))
 }
 
 /// The provider of a record. Losses and states of nodes count as Hubble's, which has the same

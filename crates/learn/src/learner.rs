@@ -20,7 +20,7 @@ use crate::config::Config;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::gap::NodeReports;
 use crate::identity::{Identity, Workload};
-use crate::observation::{Interruption, LostEvents, NodeStatus, Observation, Provider};
+use crate::observation::{Interruption, LogKind, LostEvents, NodeStatus, Observation, Provider};
 use crate::shared_vec::SharedVec;
 use crate::time::Timestamp;
 use crate::totals::{
@@ -34,6 +34,7 @@ mod deleted_workload;
 mod denial;
 mod endpoint;
 mod expiry;
+mod forwarded;
 mod late_objects;
 mod observe;
 mod service;
@@ -56,6 +57,7 @@ pub struct Learner<D> {
     edge_limit: usize,
     pub(crate) connections: ConnectionTable,
     icmp_errors: IcmpErrors,
+    forwarded: forwarded::ForwardedRequests,
     /// Endpoints between which an answer was reported without the client's port, as hashes.
     answered_pairs: HashSet<u64, RandomState>,
     /// Totals of the connections that are no longer in `connections`.
@@ -129,6 +131,7 @@ impl<D: ClusterLookup> Learner<D> {
             edge_ids: Map::default(),
             connections,
             icmp_errors: IcmpErrors::default(),
+            forwarded: forwarded::ForwardedRequests::default(),
             answered_pairs: HashSet::default(),
             connection_totals: ConnectionTotals::default(),
             counters: Counters::default(),
@@ -161,7 +164,6 @@ impl<D: ClusterLookup> Learner<D> {
         if let Provider::Log(kind) = observation.provider {
             self.node_reports.logs.insert(kind);
         }
-        self.counters.received += 1;
         if let Some(time) = observation.time {
             self.first_observed = Some(self.first_observed.map_or(time, |first| first.min(time)));
             self.last_observed = Some(self.last_observed.map_or(time, |last| last.max(time)));
@@ -169,6 +171,16 @@ impl<D: ClusterLookup> Learner<D> {
         if let Some(answer) = &observation.dns {
             self.add_dns_answer(answer);
         }
+        if observation.provider == Provider::Log(LogKind::Envoy)
+            && self.forwarded.holds(observation)
+        {
+            return Ok(());
+        }
+        self.add_and_count(observation)
+    }
+
+    fn add_and_count(&mut self, observation: &Observation) -> Result<(), SkipReason> {
+        self.counters.received += 1;
         let result = self.add_classified(observation, classify(observation));
         if let Err(skip) = result {
             *self.counters.skipped.entry(skip).or_default() += 1;
@@ -215,6 +227,7 @@ impl<D: ClusterLookup> Learner<D> {
     ///
     /// Later observations are still learned, but are not joined to the closed connections.
     pub fn close_connections(&mut self) {
+        self.release_forwarded_requests(None);
         let context =
             count_context(&self.config, &self.edges, (&self.icmp_errors, &self.answered_pairs));
         self.connections.drain(|connection| self.connection_totals.add(connection, &context));

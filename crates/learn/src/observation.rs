@@ -89,6 +89,10 @@ pub struct Observation {
     /// Identifies the connection for sources without addresses and client ports: equal keys are
     /// reports of one connection. `None` if addresses and ports identify it.
     pub connection_key: Option<u64>,
+    /// The cluster, for a log that may have several.
+    pub log_cluster: Option<Arc<str>>,
+    /// Whether a proxy passed on a request with the address of an earlier client.
+    pub is_forwarded: bool,
     /// The source's error message (ztunnel's `error` field).
     pub error: Option<Arc<str>>,
 }
@@ -346,6 +350,8 @@ impl Observation {
             dns: None,
             connections: 1,
             connection_key: None,
+            log_cluster: None,
+            is_forwarded: false,
             error: None,
         }
     }

@@ -17,6 +17,7 @@ use netenf_objects::resource::{ApiResource, GetState, Purpose};
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind};
 use netenf_objects::{Diagnostic, Index, Object};
+use netenf_overview::Source;
 use netenf_policy::PolicyObject;
 
 use crate::cluster::{CLUSTER, Lister, Namespaces};
@@ -55,6 +56,10 @@ pub struct ClusterObjects {
     unrendered: BTreeSet<String>,
     /// The positions in `policies` of the objects of Flux and Argo CD that a repository accounts for.
     followed: BTreeSet<usize>,
+    /// For each namespace, the first file with one of its objects.
+    pub namespace_files: BTreeMap<String, String>,
+    /// The file that is being read.
+    file: Option<String>,
     count: usize,
     /// The file of each policy of a network plugin or mesh.
     files: BTreeMap<PolicyObject, String>,
@@ -313,12 +318,10 @@ impl ClusterObjects {
         text: &mut dyn BufRead,
         namespace: Option<&str>,
     ) -> std::io::Result<()> {
-        let known = self.origins.as_ref().map_or(0, Vec::len);
-        self.read_text(location, text, namespace)?;
-        for (_, source) in self.origins.iter_mut().flat_map(|origins| &mut origins[known..]) {
-            source.file = file.map(str::to_owned);
-        }
-        Ok(())
+        self.file = file.map(str::to_owned);
+        let result = self.read_text(location, text, namespace);
+        self.file = None;
+        result
     }
 
     fn read_text(
@@ -371,7 +374,16 @@ impl ClusterObjects {
             object.set_default_namespace(namespace);
         }
         if let Some(origins) = &mut self.origins {
-            origins.extend(object_source::origin(&object));
+            let origin = object_source::origin(&object);
+            origins.extend(
+                origin.map(|(name, source)| (name, Source { file: self.file.clone(), ..source })),
+            );
+            let namespace = object.key().0.unwrap_or("default");
+            if let Some(file) = &self.file
+                && !self.namespace_files.contains_key(namespace)
+            {
+                self.namespace_files.insert(namespace.to_owned(), file.clone());
+            }
         }
         self.count += usize::from(!matches!(object, Object::Broken { .. }));
         match &object {

@@ -266,9 +266,11 @@ pub(crate) fn detect_in_node(node: &Node) -> Option<DetectedPlugin> {
     if arguments.first().map(String::as_str) != Some("server") {
         return None;
     }
-    let is_off = arguments
-        .iter()
-        .any(|one| one == "--disable-network-policy" || one == "--disable-network-policy=true");
+    // k3s records a flag and its value as two arguments. The last setting counts.
+    let words: Vec<&str> = arguments.iter().flat_map(|argument| argument.splitn(2, '=')).collect();
+    let flag = words.iter().rposition(|word| *word == "--disable-network-policy");
+    let is_false = |value: &&str| ["false", "f", "0"].contains(&&*value.to_ascii_lowercase());
+    let is_off = flag.is_some_and(|position| !words.get(position + 1).is_some_and(is_false));
     Some(if is_off {
         DetectedPlugin::NotEnforcing("k3s runs without its network policy controller")
     } else {

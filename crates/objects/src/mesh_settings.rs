@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 
+/// The variable in which Linkerd's proxy has its default policy, also that of the installation.
+pub(crate) const LINKERD_DEFAULT_POLICY: &str = "LINKERD2_PROXY_INBOUND_DEFAULT_POLICY";
+
 /// The label with the revision of an istiod, or of the one that reads an object.
 pub(crate) const REVISION_LABEL: &str = "istio.io/rev";
 

@@ -10,6 +10,8 @@ use netenf_learn::cluster_dns::NAMESPACE as SYSTEM;
 use netenf_learn::mesh::LINKERD_LABEL;
 use serde_json::Value;
 
+use crate::mesh_settings::LINKERD_DEFAULT_POLICY;
+
 /// The `ConfigMap` in `kube-system` that turns on policies in EKS Auto Mode.
 pub const AUTO_MODE_SETTINGS: &str = "amazon-vpc-cni";
 
@@ -141,12 +143,15 @@ pub(crate) fn of_daemon_set(set: &DaemonSet) -> Vec<Sign> {
 
 pub(crate) fn of_pod(pod: &Pod) -> Option<Sign> {
     pod.metadata.labels.as_ref()?.get(LINKERD_LABEL)?;
-    let clients = match &**pod
-        .metadata
-        .annotations
-        .as_ref()?
-        .get("config.linkerd.io/default-inbound-policy")?
-    {
+    let annotated =
+        || pod.metadata.annotations.as_ref()?.get("config.linkerd.io/default-inbound-policy");
+    let containers = pod
+        .spec
+        .iter()
+        .flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()));
+    let mut variables = containers.flat_map(|container| container.env.iter().flatten());
+    let injected = variables.find(|variable| variable.name == LINKERD_DEFAULT_POLICY);
+    let clients = match &**annotated().or_else(|| injected?.value.as_ref())? {
         "deny" => Clients::All,
         "all-authenticated" | "cluster-authenticated" => Clients::OutsideMesh,
         _ => return None,

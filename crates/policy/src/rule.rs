@@ -19,6 +19,9 @@ pub struct Rule {
     pub peers: Vec<Peer>,
     /// Ports; `None` matches every port and every protocol, including ICMP.
     pub ports: Option<Vec<Port>>,
+    /// The positions of the peers that are written as `pods` and select all pods of their namespaces.
+    /// Calico matches more than pods for those that are written as `namespaces`.
+    pub pod_only_peers: Box<[usize]>,
     /// What rules of network plugins and meshes have besides.
     pub details: Option<Arc<RuleDetails>>,
 }
@@ -61,7 +64,14 @@ impl Rule {
     /// A rule that accepts. `None` stands for every peer, or for every port.
     pub fn accept(peers: Option<Vec<Peer>>, ports: Option<Vec<Port>>) -> Self {
         let peers = peers.unwrap_or_else(|| vec![Peer::Entity(Entity::All)]);
-        Self { name: None, action: Action::Accept, peers, ports, details: None }
+        Self {
+            name: None,
+            action: Action::Accept,
+            peers,
+            ports,
+            pod_only_peers: Box::default(),
+            details: None,
+        }
     }
 
     /// Its condition on the pod whose policies are evaluated.

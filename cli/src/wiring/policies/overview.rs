@@ -60,6 +60,7 @@ pub(crate) struct Inventory {
     declarations: Option<Declarations>,
     unrendered: BTreeSet<String>,
     files: BTreeMap<PolicyObject, Source>,
+    namespace_files: BTreeMap<String, String>,
     /// What of the store could not be read.
     unread: Vec<String>,
     /// What is missing without making the result wrong.
@@ -98,7 +99,15 @@ impl Inventory {
         notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
-        let ClusterObjects { index, policies, is_incomplete, declarations, origins, .. } = objects;
+        let ClusterObjects {
+            index,
+            policies,
+            is_incomplete,
+            declarations,
+            origins,
+            namespace_files,
+            ..
+        } = objects;
         notes.extend(index.missing_owners().iter().map(|kind| {
             format!("the objects lack the {kind} of some pods, so a workload may be listed twice")
         }));
@@ -136,6 +145,7 @@ impl Inventory {
         Ok(Self {
             global: GlobalArgs { cluster: with_store.cluster, ..global.clone() },
             files,
+            namespace_files,
             sources: Sources {
                 index,
                 session: session.map(Rc::new),
@@ -174,6 +184,12 @@ impl Inventory {
         let mut overview = self.evaluate(&loaded, analysis);
         if overview.namespaces.is_empty() && overview.unread.is_empty() {
             self.check_namespace()?;
+        }
+        // Manifests often lack their Namespace, and code scanning shows a finding only in a file.
+        for finding in &mut overview.findings {
+            if finding.file.is_none() && finding.object.kind == "Namespace" {
+                finding.file = self.namespace_files.get(&finding.object.name).cloned();
+            }
         }
         overview.notes.extend_from_slice(&self.notes);
         // The process ends soon, and freeing thousands of policies takes a tenth of its time.

@@ -67,8 +67,12 @@ impl Decode for Decoder {
         flow.time = log::optional_time("start_time", &line.start_time.0)?;
         if is_denied {
             log::deny(&mut flow);
-        } else if line.response_flags.0.split(',').any(|flag| flag == "UF") {
-            flow.verdict = Verdict::Failed;
+        } else if line.has_failed() {
+            // The client's proxy logs the same for a drop by a network policy as for a closed port.
+            match flow.reporter {
+                Some(Reporter::Source) => flow.answered = Some(false),
+                Some(Reporter::Destination) | None => flow.verdict = Verdict::Failed,
+            }
         }
         Ok(Some(Record::Flow(flow)))
     }
@@ -90,7 +94,11 @@ impl Decoder {
     /// `None` if the proxy made no connection over the network.
     fn outbound(&self, line: &Line<'_>) -> Option<Observation> {
         let server = socket(&line.upstream_host)?;
-        let mut flow = self.connection(socket(&line.upstream_local_address)?, server);
+        let downstream = socket(&line.downstream_remote_address);
+        let client = socket(&line.upstream_local_address).or_else(|| line.failed_client())?;
+        let mut flow = self.connection(client, server);
+        flow.is_forwarded =
+            downstream.is_some_and(|earlier| earlier.ip() != client.ip() || earlier.port() == 0);
         (flow.direction, flow.reporter) = (Some(Direction::Egress), Some(Reporter::Source));
         flow.service_address =
             socket(&line.downstream_local_address).filter(|called| *called != server);
@@ -111,6 +119,23 @@ impl Decoder {
 }
 
 impl<'a> Line<'a> {
+    fn has_failed(&self) -> bool {
+        self.response_flags.0.split(',').any(|flag| flag == "UF")
+    }
+
+    /// The client of a connection that failed, and so has no local address. That of a sidecar is its
+    /// application, which has called the cluster's port. That of a gateway is unknown, and has no port.
+    fn failed_client(&self) -> Option<SocketAddr> {
+        let mut client = socket(&self.downstream_remote_address).filter(|_| self.has_failed())?;
+        let called = socket(&self.downstream_local_address)?.port();
+        let of_cluster =
+            self.upstream_cluster.0.split('|').nth(1).and_then(|port| port.parse().ok());
+        if of_cluster.is_some_and(|port: u16| port != called) {
+            client.set_port(0);
+        }
+        Some(client)
+    }
+
     /// Reads `[TIME] "METHOD PATH PROTOCOL" CODE …` after any prefix.
     fn from_text(text: &'a str) -> Result<Self, DecodeError> {
         let mut brackets = memchr::memchr_iter(b']', text.as_bytes());

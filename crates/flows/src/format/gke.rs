@@ -31,6 +31,7 @@ struct Decoder {
 struct Entry<'a> {
     #[serde(rename = "jsonPayload")]
     payload: Option<Box<Entry<'a>>>,
+    resource: Option<Resource<'a>>,
     connection: Option<Connection<'a>>,
     disposition: Scalar<'a>,
     policies: Option<Vec<Policy<'a>>>,
@@ -50,6 +51,19 @@ struct Connection<'a> {
     dest_port: Option<Integer<u16>>,
     protocol: Text<'a>,
     direction: Text<'a>,
+}
+
+#[derive(Deserialize)]
+struct Resource<'a> {
+    #[serde(default, borrow)]
+    labels: ResourceLabels<'a>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, bound(deserialize = "'de: 'a"))]
+struct ResourceLabels<'a> {
+    location: Scalar<'a>,
+    cluster_name: Scalar<'a>,
 }
 
 #[derive(Deserialize)]
@@ -76,7 +90,11 @@ impl Decode for Decoder {
         }
         let mut entry: Entry<'_> = log::parse(line, "\"src_ip\"")?;
         if let Some(payload) = entry.payload {
-            entry = Entry { timestamp: payload.timestamp.or(entry.timestamp), ..*payload };
+            entry = Entry {
+                timestamp: payload.timestamp.or(entry.timestamp),
+                resource: entry.resource,
+                ..*payload
+            };
         }
         let connection = entry.connection.as_ref().ok_or(DecodeError::Foreign)?;
         let client = self.endpoint(entry.src, connection.src_ip, line)?;
@@ -84,6 +102,12 @@ impl Decode for Decoder {
         let mut flow = log::connection(LogKind::Gke, client, server);
         flow.time = entry.timestamp.map(|time| time.0);
         flow.node = Text::non_empty(entry.node_name.as_ref()).map(|name| self.names.intern(name));
+        if let Some(Resource { labels }) = &entry.resource
+            && !labels.cluster_name.0.is_empty()
+        {
+            let name = [&*labels.location.0, &labels.cluster_name.0].join("/");
+            flow.log_cluster = Some(self.names.intern(name.trim_start_matches('/')));
+        }
         flow.transport = log::transport(connection.protocol.as_str())?;
         flow.source_port = connection.src_port.map(|port| port.0);
         flow.destination_port = connection.dest_port.map(|port| port.0);

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use netenf_learn::classify::policy_protocol;
 use netenf_learn::{FlowEndpoint, LogKind, PodName, ReportedIdentity, WorkloadName};
 use serde::Deserialize;
+use serde_json::{Map, Value};
 
 use self::table::Table;
 use super::log::{self, Scalar};
@@ -27,6 +28,9 @@ pub static FORMAT: Format = Format {
 /// The names of the fields. The first [`REQUIRED`] are not optional.
 const NAMES: Row<'_> = ["time", "client", "server", "port", "protocol", "verdict", "sampling"];
 const REQUIRED: usize = 5;
+
+/// The position of the verdict among them.
+const VERDICT: usize = 5;
 
 /// The kinds that may be written in any letter case.
 const KINDS: [&str; 7] =
@@ -73,8 +77,8 @@ impl Decode for Decoder {
         }
         let error = match self.table.as_mut().map(|table| table.row(text)) {
             None => DecodeError::Foreign,
-            Some(row) if row.iter().all(|cell| cell.is_empty()) => return Ok(None),
-            Some(row) => match flow(row, &mut self.peers) {
+            Some(Ok(row)) if row.iter().all(|cell| cell.is_empty()) => return Ok(None),
+            Some(row) => match row.and_then(|row| flow(row, &mut self.peers)) {
                 Err(error) => error,
                 decoded => return decoded,
             },
@@ -95,7 +99,23 @@ impl Decoder {
             return Err(DecodeError::Foreign);
         }
         let row = [time, client, server, port, protocol, verdict, sampling];
-        flow(row.map(|value| log::trim(&value.0)), &mut self.peers)
+        let row = row.map(|value| log::trim(&value.0));
+        // Commas separate the fields. Most lines have only known ones.
+        let known = row.iter().filter(|value| !value.is_empty()).count();
+        if !row[VERDICT].is_empty() || memchr::memchr_iter(b',', text.as_bytes()).count() < known {
+            return flow(row, &mut self.peers);
+        }
+        let fields: Map<String, Value> = log::parse(text, "")?;
+        let (mut row, mut denying) = (row, None);
+        for (name, value) in fields.iter().filter_map(|(name, value)| Some((name, value.as_str()?)))
+        {
+            match table::position(name) {
+                Some(position) if row[position].is_empty() => row[position] = log::trim(value),
+                None if is_denial(value) => denying = Some(&**name),
+                Some(_) | None => {}
+            }
+        }
+        flow(require_verdict(row, denying)?, &mut self.peers)
     }
 }
 
@@ -118,15 +138,28 @@ fn flow(row: Row<'_>, peers: &mut Cache<Peer>) -> Result<Option<Record>, DecodeE
     }
     flow.connection_key =
         Some(log::connection_key((flow.time, client, server, flow.destination_port)));
-    let is_any = |words: &[&str]| words.iter().any(|word| verdict.eq_ignore_ascii_case(word));
-    if is_any(&ALLOWED) {
+    if ALLOWED.iter().any(|word| verdict.eq_ignore_ascii_case(word)) {
         flow.answered = Some(true);
-    } else if is_any(&DENIED) {
+    } else if is_denial(verdict) {
         log::deny(&mut flow);
     } else if !verdict.is_empty() {
         return Err(log::invalid("verdict", verdict, "allow, deny or nothing"));
     }
     Ok(Some(Record::Flow(flow)))
+}
+
+fn is_denial(value: &str) -> bool {
+    DENIED.iter().any(|word| log::trim(value).eq_ignore_ascii_case(word))
+}
+
+/// Refuses a row without a verdict if a field of another name is `denying`: it would earn a rule.
+fn require_verdict<'a>(row: Row<'a>, denying: Option<&str>) -> Result<Row<'a>, DecodeError> {
+    match denying {
+        Some(name) if row[VERDICT].is_empty() => {
+            Err(log::invalid("the field with the denial", name, "the name verdict"))
+        }
+        Some(_) | None => Ok(row),
+    }
 }
 
 fn kind(sampling: &str) -> Result<LogKind, DecodeError> {

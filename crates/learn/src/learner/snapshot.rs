@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use super::Learner;
+use super::forwarded::ForwardedRequests;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::totals::{CountContext, Map};
@@ -23,10 +24,12 @@ impl<D: ClusterLookup + Clone> Learner<D> {
     /// may report their answers later.
     pub fn snapshot(&mut self, answer_delay: Option<Duration>) -> Snapshot<D> {
         let delay = self.last_observed.zip(answer_delay);
+        self.release_forwarded_requests(delay.map(|(newest, delay)| newest.minus(delay)));
         let waiting_since = delay.map_or(i64::MAX, |(newest, delay)| newest.minus(delay).0);
         let context = CountContext { waiting_since, ..self.count_context() };
         let mut connection_totals = self.connection_totals.copy_for(self.edges.len());
         self.connections.for_each(|connection| connection_totals.add(connection, &context));
+        connection_totals.has_waiting_attempts |= self.forwarded.is_waiting();
         Snapshot(Self {
             config: self.config.clone(),
             cluster: self.cluster.clone(),
@@ -49,6 +52,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             // Only needed to add observations.
             connections: ConnectionTable::new(0, 0),
             icmp_errors: IcmpErrors::default(),
+            forwarded: ForwardedRequests::default(),
             answered_pairs: HashSet::default(),
             identity_ids: Map::default(),
             identity_cache: Map::default(),

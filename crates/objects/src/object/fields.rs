@@ -17,6 +17,8 @@ pub(super) enum Fields {
 
 use Fields::{All, Only, Without};
 
+use crate::mesh_settings::LINKERD_DEFAULT_POLICY;
+
 /// The annotation of `kubectl apply`. It repeats the whole object.
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
 
@@ -121,6 +123,7 @@ const ISTIO_SETTING: &[u8] = b"AMBIENT_ENABLE_DRY_RUN_AUTHORIZATION_POLICY";
 pub(super) fn used_fields(kind: &str, text: &[u8]) -> &'static Fields {
     match kind {
         _ if memchr::memmem::find(text, ISTIO_SETTING).is_some() => &WHOLE,
+        "Pod" if memchr::memmem::find(text, LINKERD_DEFAULT_POLICY.as_bytes()).is_some() => &WHOLE,
         "Pod" => &POD,
         "ReplicaSet" | "Deployment" | "StatefulSet" | "Job" => &WORKLOAD,
         "CronJob" => &WITHOUT_STATUS,

@@ -131,7 +131,7 @@ impl Object {
     }
 
     /// Its namespace, if it is set, and its name.
-    pub(crate) fn key(&self) -> (Option<&str>, &str) {
+    pub fn key(&self) -> (Option<&str>, &str) {
         let metadata = match self {
             Self::Pod(it) => &it.metadata,
             Self::ReplicaSet(it) => &it.metadata,

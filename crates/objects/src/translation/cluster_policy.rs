@@ -190,7 +190,7 @@ fn priority(spec: &Field<'_>) -> Result<i32, Problem> {
 /// all.
 fn closed_rule(action: Action) -> Rule {
     let peers = vec![Peer::Unknown];
-    Rule { name: None, action, peers, ports: None, details: None }
+    Rule { name: None, action, peers, ports: None, pod_only_peers: Box::default(), details: None }
 }
 
 #[cfg(test)]

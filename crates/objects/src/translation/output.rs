@@ -174,7 +174,7 @@ pub(super) fn rule(
     ports: Option<Vec<Port>>,
 ) -> Rule {
     let details = Some(Arc::new(RuleDetails { index, ..RuleDetails::default() }));
-    Rule { name: Some(path.into()), action, peers, ports, details }
+    Rule { name: Some(path.into()), action, peers, ports, pod_only_peers: Box::default(), details }
 }
 
 /// The rule for those pods of its policy that meet `subject`.

@@ -131,7 +131,14 @@ proptest! {
 fn filler(name: usize) -> Policy {
     let nobody = Selector::of_labels([("nobody", "x")].into_iter().collect());
     let peers = vec![Peer::Pods(PodSet::by_labels(nobody, Selector::default()))];
-    let rule = Rule { name: None, action: Action::Accept, peers, ports: None, details: None };
+    let rule = Rule {
+        name: None,
+        action: Action::Accept,
+        peers,
+        ports: None,
+        pod_only_peers: Box::default(),
+        details: None,
+    };
     Policy {
         condition: None,
         object: PolicyObject::cluster_wide("Filler", &name.to_string()),
@@ -163,6 +170,7 @@ proptest! {
 /// A cluster-wide policy with one egress rule for every pod.
 fn egress_policy() -> Policy {
     let rule = Rule {
+        pod_only_peers: Box::default(),
         details: None,
         name: None,
         action: Action::Deny,

@@ -108,7 +108,14 @@ fn rule(policy: u32, index: u32) -> Rule {
     let port = PortMatch { protocol: Protocol::Tcp, range: PortRange::Numbers(first, first + 10) };
     let ports = Some(vec![Port::Protocol(port)]);
     let action = if index.is_multiple_of(2) { Action::Accept } else { Action::Deny };
-    Rule { name: None, action, peers: vec![peer], ports, details: None }
+    Rule {
+        name: None,
+        action,
+        peers: vec![peer],
+        ports,
+        pod_only_peers: Box::default(),
+        details: None,
+    }
 }
 
 /// A ClusterNetworkPolicy. Half of them apply to every pod.

@@ -114,8 +114,16 @@ fn cluster_rule() -> impl Strategy<Value = Rule> {
         1 => text().prop_map(|name| Port::Named(name.into())),
         1 => Just(Port::Unknown),
     ];
-    (action, vec(peer, 0..4), proptest::option::of(vec(port, 0..4)))
-        .prop_map(|(action, peers, ports)| Rule { name: None, action, peers, ports, details: None })
+    (action, vec(peer, 0..4), proptest::option::of(vec(port, 0..4))).prop_map(
+        |(action, peers, ports)| Rule {
+            name: None,
+            action,
+            peers,
+            ports,
+            pod_only_peers: Box::default(),
+            details: None,
+        },
+    )
 }
 
 fn pod() -> impl Strategy<Value = Pod> {

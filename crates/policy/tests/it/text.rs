@@ -148,6 +148,7 @@ pub(crate) fn cluster_rule(words: &[&str]) -> Rule {
         peers.push("?");
     }
     Rule {
+        pod_only_peers: Box::default(),
         details: None,
         name: None,
         action: action(words[0]),

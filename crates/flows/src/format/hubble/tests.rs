@@ -97,6 +97,8 @@ fn decodes_all_fields_of_a_flow() {
         dns: None,
         connections: 1,
         connection_key: None,
+        log_cluster: None,
+        is_forwarded: false,
         error: None,
     };
     assert_eq!(observation, expected);

@@ -2,7 +2,7 @@
 
 use csv_core::{ReadFieldResult, Reader, ReaderBuilder};
 
-use super::{NAMES, REQUIRED, Row, log};
+use super::{NAMES, REQUIRED, Row, is_denial, log, require_verdict};
 use crate::DecodeError;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
@@ -18,6 +18,7 @@ pub(super) struct Table {
     splitter: Splitter,
     /// For each column, its position in a [`Row`].
     columns: Vec<Option<usize>>,
+    names: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -40,20 +41,22 @@ impl Table {
         })?;
         let reader = ReaderBuilder::new().delimiter(separator).build();
         let mut splitter = Splitter { separator, reader, unquoted: Vec::new() };
-        let mut columns = Vec::new();
-        splitter.split(line, |name| columns.push(position(name)));
-        Some(check_columns(&columns).map(|()| Self { splitter, columns }))
+        let mut names = Vec::new();
+        splitter.split(line, |name| names.push(name.to_owned()));
+        let columns: Vec<_> = names.iter().map(|name| position(name)).collect();
+        Some(check_columns(&columns).map(|()| Self { splitter, columns, names }))
     }
 
     #[inline]
-    pub(super) fn row<'a>(&'a mut self, line: &'a str) -> Row<'a> {
-        let (mut row, mut columns) = (Row::default(), self.columns.iter());
-        self.splitter.split(line, |cell| {
-            if let Some(Some(position)) = columns.next() {
-                row[*position] = log::trim(cell);
-            }
+    pub(super) fn row<'a>(&'a mut self, line: &'a str) -> Result<Row<'a>, DecodeError> {
+        let (mut row, mut columns) = (Row::default(), self.columns.iter().zip(&self.names));
+        let mut denying = None;
+        self.splitter.split(line, |cell| match columns.next() {
+            Some((Some(position), _)) => row[*position] = log::trim(cell),
+            Some((None, name)) if is_denial(cell) => denying = Some(&**name),
+            Some((None, _)) | None => {}
         });
-        row
+        require_verdict(row, denying)
     }
 }
 
@@ -87,7 +90,7 @@ impl Splitter {
 }
 
 /// The position in a [`Row`] of the column with this name.
-fn position(name: &str) -> Option<usize> {
+pub(super) fn position(name: &str) -> Option<usize> {
     let name = name.trim_matches(|letter: char| !letter.is_alphanumeric());
     NAMES.iter().position(|known| name.eq_ignore_ascii_case(known))
 }

@@ -51,7 +51,14 @@ fn isolation(namespace: &str) -> Policy {
 /// An admin policy that lets all pods reach a name.
 fn allow_name(name: &str) -> Policy {
     let peers = vec![Peer::Domains(vec![DomainPattern::parse(name).unwrap()])];
-    let rule = Rule { name: None, action: Action::Accept, peers, ports: None, details: None };
+    let rule = Rule {
+        name: None,
+        action: Action::Accept,
+        peers,
+        ports: None,
+        pod_only_peers: Box::default(),
+        details: None,
+    };
     let object = PolicyObject::cluster_wide("ClusterNetworkPolicy", "names");
     Policy { egress: Some(vec![rule]), ..Policy::new(object, Tier::ADMIN, PodSet::default()) }
 }

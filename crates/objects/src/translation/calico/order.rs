@@ -71,8 +71,12 @@ impl Order {
         } else {
             for rule in [&mut adapted.ingress, &mut adapted.egress].into_iter().flatten().flatten()
             {
-                let sets: Vec<Peer> =
-                    rule.peers.iter().filter_map(|peer| self.sets_of(peer)).collect();
+                let peers = rule
+                    .peers
+                    .iter()
+                    .enumerate()
+                    .filter(|(position, _)| !rule.pod_only_peers.contains(position));
+                let sets: Vec<Peer> = peers.filter_map(|(_, peer)| self.sets_of(peer)).collect();
                 rule.peers.extend(sets);
             }
         }

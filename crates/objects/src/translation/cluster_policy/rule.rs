@@ -57,7 +57,13 @@ impl Translator {
             self.diagnostics.report(&problem, effect(action));
         }
         self.report_ignored_domains(direction, action, field, &peers);
-        Rule { name: self.name(field), action, peers, ports, details: None }
+        let items = field.member(peers_field(direction)).and_then(|list| list.items().ok());
+        let written = items.iter().flatten().zip(&peers).enumerate();
+        let pod_only = written.filter(|(_, (item, peer))| {
+            item.member("pods").is_some() && matches!(peer, Peer::Pods(set) if set.pods.is_empty())
+        });
+        let pod_only_peers = pod_only.map(|(position, _)| position).collect();
+        Rule { name: self.name(field), action, peers, ports, pod_only_peers, details: None }
     }
 
     fn name(&mut self, rule: &Field<'_>) -> Option<Arc<str>> {

@@ -86,6 +86,7 @@ fn translates_the_whole_policy(
     let subject = PodSet::by_labels(labelled("ns", "x"), labelled("app", "a"));
     let other = PodSet::by_labels(labelled("ns", "y"), Selector::default());
     let rule = |name: Option<&str>, action, peer| Rule {
+        pod_only_peers: Box::default(),
         details: None,
         name: name.map(Into::into),
         action,

@@ -143,8 +143,16 @@ pub(super) fn rule() -> impl Strategy<Value = Rule> {
         ];
     let action = select(&[Action::Accept, Action::Accept, Action::Deny, Action::Pass][..]);
     let peers = prop_oneof![1 => Just(Vec::new()), 12 => vec(peer(), 1..4)];
-    (action, peers, option::of(vec(port, 0..3)), option::of(text(&["r1", "r2"])))
-        .prop_map(|(action, peers, ports, name)| Rule { name, action, peers, ports, details: None })
+    (action, peers, option::of(vec(port, 0..3)), option::of(text(&["r1", "r2"]))).prop_map(
+        |(action, peers, ports, name)| Rule {
+            name,
+            action,
+            peers,
+            ports,
+            pod_only_peers: Box::default(),
+            details: None,
+        },
+    )
 }
 
 /// The tiers of Kubernetes and Istio, and others between them.
