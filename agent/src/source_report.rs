@@ -118,6 +118,7 @@ impl SourceReporter {
             endpoint: self.source.endpoint(),
             conditions: conditions(state, status.last_observation, before, now()),
             last_flow: status.last_observation.and_then(api_time),
+            last_successful_flow: status.last_success.and_then(api_time),
             received: number(status.funnel.received),
             lost: number(status.funnel.lost),
             repeated: number(status.counts.repeated),

@@ -45,6 +45,8 @@ pub(crate) struct AgentStatus {
     pub(crate) since: Option<Timestamp>,
     /// Time of the newest observation.
     pub(crate) last_observation: Option<Timestamp>,
+    /// The time of the newest flow that did not fail, or else of the first flow.
+    pub(crate) last_success: Option<Timestamp>,
     pub(crate) funnel: Funnel,
     pub(crate) counts: Counts,
     pub(crate) audited: AuditedFlows,
@@ -76,6 +78,10 @@ impl SharedStatus {
         let state = SourceState::Connecting;
         let status = AgentStatus { source, state, since: Some(now), ..AgentStatus::default() };
         Self(Arc::new(Mutex::new(status)))
+    }
+
+    pub(crate) fn set_last_success(&self, time: Option<Timestamp>) {
+        self.lock().last_success = time;
     }
 
     /// Sets the totals of what was learned until `last_observation`.

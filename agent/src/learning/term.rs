@@ -272,6 +272,7 @@ impl Term {
         }
         self.learner.keep_deleted_workloads();
         self.close_old_connections();
+        self.learning.status.set_last_success(self.learner.last_success());
         self.mark_nodes_without_agent();
         self.add_restarts();
         self.fit_to_memory();

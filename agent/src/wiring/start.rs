@@ -154,7 +154,7 @@ pub(super) fn start(
         lease_annotation,
         stop: stopped,
     });
-    let learning = learning.map(|learning| start_learning(learning, writer, namespace, &mut tasks));
+    let learning = learning.map(|learning| start_learning(learning, shared.backend, writer, namespace, &mut tasks));
     Ok(Parts {
         client,
         controller,
@@ -252,7 +252,7 @@ impl Shared {
 /// Starts to learn. The returned channel closes when learning has ended.
 fn start_learning(
     learning: Learning,
-    backend: netenf_api::Backend,
+    backend: Backend,
     writer: Writer,
     namespace: String,
     tasks: &mut JoinSet<()>,

@@ -4,6 +4,7 @@
 //! arguments.
 
 pub mod connection;
+pub mod coverage;
 pub mod denied_traffic;
 pub mod endpoint;
 pub mod error;

@@ -21,6 +21,7 @@ mod comparison;
 mod compiled;
 mod denial_by_others;
 mod endpoint;
+mod hidden_network;
 mod in_force;
 mod traffic;
 mod violation;

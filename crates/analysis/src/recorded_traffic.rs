@@ -84,6 +84,10 @@ impl RecordedTraffic {
         let is_listed = status.lists_sockets && unlisted.len() < netenf_api::flow_source::MAX_NODES;
         self.source = (status.provider != "replay").then(|| LiveSource {
             silence: last.map(|last| now.as_second() - last),
+            without_success: status
+                .last_successful_flow
+                .as_ref()
+                .map(|time| now.as_second() - time.0.as_second()),
             unlisted_nodes: (is_listed || status.provider == "node").then(|| unlisted.clone()),
         });
     }

@@ -79,6 +79,9 @@ pub struct FlowSourceStatus {
     /// The time of the newest flow.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_flow: Option<Time>,
+    /// The time of the newest flow that was neither denied nor failed, or else of the first flow.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_successful_flow: Option<Time>,
     /// The number of flows received, including unreadable ones.
     pub received: i64,
     /// The number of events that the source reports as lost.

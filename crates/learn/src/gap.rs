@@ -6,7 +6,8 @@ use std::sync::Arc;
 use foldhash::fast::RandomState;
 
 use crate::observation::{Interruption, LogKind, LostEvents, NodeState, NodeStatus};
-use crate::proposal::Gap;
+use crate::proposal::{Gap, Proposal};
+use crate::reporting::MissingReports;
 use crate::time::Timestamp;
 use crate::totals::Map;
 
@@ -23,7 +24,26 @@ const OTHER_ORIGINS: &str = "other reasons";
 pub const INTERRUPTED: &str = "Interrupted: flows of this time may be missing";
 
 /// Begins the reason of a gap that a kind of source always has.
-pub const INCOMPLETE: &str = "Incomplete: ";
+const INCOMPLETE: &str = "Incomplete: ";
+
+const SILENT: &str = "Silent: only other nodes report the connections of its pods";
+
+const UNREPORTED: &str = "Unreported: the log has only the lines of its peers";
+
+/// What a gap is about. Objects store it as the first word of the gap's reason.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum GapKind<'a> {
+    /// The source or a node was not connected for some time.
+    Interrupted,
+    /// The kind of source always leaves this out.
+    Incomplete(&'a str),
+    /// A node sends no flows, and the source does not report that.
+    Silent,
+    /// A log has no line of the workload itself, in this direction.
+    Unreported,
+    /// The source has reported a loss, or the state of a node.
+    Reported,
+}
 
 /// How many outages of the whole source are listed separately.
 const MAX_OUTAGES: usize = 10;
@@ -78,6 +98,51 @@ pub fn join_outages(outages: &mut Vec<(Timestamp, Timestamp)>) {
         let Some((_, position)) = closest.filter(must_join) else { return };
         let (_, end) = outages.remove(position + 1);
         outages[position].1 = outages[position].1.max(end);
+    }
+}
+
+/// The gaps of a proposal whose workload runs on `nodes`.
+pub(crate) fn gaps_of_missing(
+    missing: &MissingReports,
+    proposal: &Proposal,
+    nodes: &NodeNames<'_>,
+) -> Vec<Gap> {
+    let gap = |node, reason: &str, since| Gap {
+        node,
+        reason: reason.to_owned(),
+        lost: None,
+        since,
+        until: None,
+    };
+    let silent = missing.nodes.iter().filter(|(node, _)| nodes.contains(&***node));
+    let mut gaps: Vec<_> =
+        silent.map(|(node, since)| gap(Some(node.clone()), SILENT, *since)).collect();
+    // Without a connection that passed, there was nothing to report.
+    if missing.directions.contains(&(proposal.subject.clone(), proposal.direction))
+        && proposal.evidence.iter().any(|rule| rule.count > 0)
+    {
+        gaps.push(gap(None, UNREPORTED, None));
+    }
+    gaps
+}
+
+// === impl GapKind ===
+
+impl<'a> GapKind<'a> {
+    /// Reads the reason of a stored gap.
+    pub fn of(reason: &'a str) -> Self {
+        match reason.split_once(": ") {
+            Some(("Interrupted", _)) => Self::Interrupted,
+            Some(("Incomplete", omission)) => Self::Incomplete(omission),
+            Some(("Silent", _)) => Self::Silent,
+            Some(("Unreported", _)) => Self::Unreported,
+            Some(_) | None => Self::Reported,
+        }
+    }
+
+    /// Whether it shows that this kind of log was learned.
+    pub fn is_of_log(self, log: LogKind) -> bool {
+        log.omissions().map(Self::Incomplete) == Some(self)
     }
 }
 

@@ -20,7 +20,10 @@ use crate::config::Config;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::gap::NodeReports;
 use crate::identity::{Identity, Workload};
-use crate::observation::{Interruption, LogKind, LostEvents, NodeStatus, Observation, Provider};
+use crate::observation::{
+    Interruption, LogKind, LostEvents, NodeStatus, Observation, Provider, Verdict,
+};
+use crate::reporting::{MissingReports, Reports, has_both_ends};
 use crate::shared_vec::SharedVec;
 use crate::time::Timestamp;
 use crate::totals::{
@@ -84,6 +87,7 @@ pub struct Learner<D> {
     pub(crate) entries_over_limit: BTreeMap<&'static str, u64>,
     pub(crate) first_observed: Option<Timestamp>,
     pub(crate) last_observed: Option<Timestamp>,
+    last_success: Option<Timestamp>,
 }
 
 /// A node that reports observations.
@@ -149,6 +153,7 @@ impl<D: ClusterLookup> Learner<D> {
             entries_over_limit: BTreeMap::new(),
             first_observed: None,
             last_observed: None,
+            last_success: None,
         }
     }
 
@@ -167,6 +172,9 @@ impl<D: ClusterLookup> Learner<D> {
         if let Some(time) = observation.time {
             self.first_observed = Some(self.first_observed.map_or(time, |first| first.min(time)));
             self.last_observed = Some(self.last_observed.map_or(time, |last| last.max(time)));
+            if !matches!(observation.verdict, Verdict::Failed | Verdict::Dropped) {
+                self.last_success = self.last_success.max(Some(time));
+            }
         }
         if let Some(answer) = &observation.dns {
             self.add_dns_answer(answer);
@@ -266,6 +274,38 @@ impl<D: ClusterLookup> Learner<D> {
     /// Every workload that was observed, in no particular order.
     pub fn workloads(&self) -> impl Iterator<Item = &Workload> {
         self.identities.iter().filter_map(|record| record.identity.workload())
+    }
+
+    /// The workloads and nodes whose own reports are missing.
+    pub(crate) fn missing_reports(&self) -> MissingReports {
+        let mut missing = MissingReports::default();
+        if self.identities.iter().all(|record| record.reports == Reports::default()) {
+            return missing;
+        }
+        let mut workloads = BTreeMap::<&Workload, Reports>::new();
+        for record in self.identities.iter() {
+            let owner = record.found_workload.map_or(record, |id| &self.identities[id as usize]);
+            if let Some(workload) = owner.identity.workload() {
+                let known = workloads.entry(workload).or_default();
+                *known = known.merged(record.reports);
+            }
+        }
+        let mut logs = self.node_reports.logs.iter();
+        if self.has_log_flows()
+            && !self.has_hubble_flows
+            && logs.all(|log| has_both_ends(Provider::Log(*log)))
+        {
+            missing.add_directions(&workloads);
+        }
+        if let Some(now) = self.last_observed {
+            missing.add_nodes(&workloads, &self.cluster, now);
+        }
+        missing
+    }
+
+    /// The time of the newest flow that did not fail, or else of the first flow.
+    pub fn last_success(&self) -> Option<Timestamp> {
+        self.last_success.or(self.first_observed)
     }
 
     /// Whether a log reported an observation.

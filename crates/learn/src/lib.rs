@@ -49,6 +49,7 @@ mod peer_type;
 pub mod proposal;
 mod proposal_builder;
 mod renumbering;
+mod reporting;
 mod resolve;
 mod shared_vec;
 #[cfg(test)]
@@ -62,7 +63,7 @@ pub use config::{
     BackendKind, Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope,
     Subjects,
 };
-pub use gap::{INCOMPLETE, INTERRUPTED, join_outages, without_cluster};
+pub use gap::{GapKind, INTERRUPTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{DeletedTraffic, Learner, Sizes, Snapshot};
 pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};

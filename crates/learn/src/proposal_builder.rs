@@ -15,11 +15,12 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
-use crate::gap::{NodeNames, without_cluster};
+use crate::gap::{NodeNames, gaps_of_missing, without_cluster};
 use crate::identity::Workload;
 use crate::learner::{Learner, Snapshot};
 use crate::observation::Direction;
 use crate::proposal::{Denial, Funnel, LearningResult, Proposal};
+use crate::reporting::MissingReports;
 use crate::time::Timestamp;
 use crate::totals::ConnectionTotals;
 
@@ -60,6 +61,7 @@ pub struct Proposals<'a, D> {
     unassigned: UnassignedTraffic,
     funnel: Funnel,
     denials: Vec<Denial>,
+    missing: MissingReports,
     /// All nodes that report, sorted, with the time of that status.
     reporting_nodes: Arc<[(Arc<str>, Option<Timestamp>)]>,
 }
@@ -121,6 +123,7 @@ impl<D: ClusterLookup> Learner<D> {
             unassigned,
             funnel,
             denials,
+            missing: self.missing_reports(),
             reporting_nodes: self.node_reports.reporting(&NodeNames::default()),
         }
     }
@@ -213,6 +216,8 @@ impl<D: ClusterLookup> Proposals<'_, D> {
         let nodes = learner.nodes_of(subject, workload);
         let nodes: NodeNames<'_> = nodes.iter().map(|node| without_cluster(node)).collect();
         proposal.gaps = learner.node_reports.gaps(&nodes);
+        let of_missing = gaps_of_missing(&self.missing, &proposal, &nodes);
+        proposal.gaps.extend(of_missing);
         proposal.reporting = if nodes.is_empty() {
             Arc::clone(&self.reporting_nodes)
         } else {

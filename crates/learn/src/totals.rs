@@ -53,6 +53,8 @@ pub(crate) struct IdentityRecord {
     pub(crate) hides_clients: bool,
     /// Whether ztunnel reported it.
     pub(crate) is_reported_by_ztunnel: bool,
+    /// Which ends have reported its connections.
+    pub(crate) reports: crate::reporting::Reports,
 }
 
 /// Identifies an edge: client, server, port and protocol. Identities are indexes.

@@ -3,7 +3,7 @@
 use netenf_api::Gap;
 use netenf_learn as learn;
 use netenf_learn::proposal::Proposal;
-use netenf_learn::{INTERRUPTED, Timestamp, join_outages};
+use netenf_learn::{GapKind, INTERRUPTED, Timestamp, join_outages};
 use netenf_objects::time::{api_time, earlier, later};
 
 /// The most gaps in a status, besides outages. Nodes are replaced over time, and each may report
@@ -16,13 +16,30 @@ const UNLISTED: &str = "over the limit of 20 gaps, and not listed";
 /// The first and the last second of an outage of the whole source; `None` for other gaps.
 pub fn outage(gap: &Gap) -> Option<(i64, i64)> {
     let period = (gap.since.as_ref()?.0.as_second(), gap.until.as_ref()?.0.as_second());
-    (gap.node.is_none() && gap.reason == INTERRUPTED).then_some(period)
+    (gap.node.is_none() && GapKind::of(&gap.reason) == GapKind::Interrupted).then_some(period)
 }
 
 /// Merges the gaps of `fresh` into the known ones. The gap of a node that reports again is ended.
 pub(crate) fn update(known: Vec<Gap>, fresh: &Proposal) -> Vec<Gap> {
-    let mut gaps = merge(known, gaps(fresh));
+    let is_unreported = |gap: &Gap| GapKind::of(&gap.reason) == GapKind::Unreported;
+    let had_log =
+        known.iter().any(|gap| matches!(GapKind::of(&gap.reason), GapKind::Incomplete(_)));
+    let had_own_lines = had_log && !known.iter().any(is_unreported);
+    let new = gaps(fresh);
+    let mut gaps = merge(known, new.clone());
+    // The logs of the two ends may be learned one after the other, in either order.
+    let has_own_lines =
+        !new.iter().any(is_unreported) && fresh.evidence.iter().any(|rule| rule.count > 0);
+    if had_own_lines || has_own_lines {
+        gaps.retain(|gap| !is_unreported(gap));
+    }
     for gap in gaps.iter_mut().filter(|gap| is_ongoing(gap)) {
+        if GapKind::of(&gap.reason) == GapKind::Silent
+            && new.iter().all(|other| key(other) != key(gap))
+        {
+            let last = fresh.evidence.iter().map(|rule| rule.last_seen).max().flatten();
+            gap.until = later(gap.since.clone(), last.or(fresh.learned_since).and_then(api_time));
+        }
         let reports = |node: &str| {
             let place = fresh.reporting.binary_search_by(|(one, _)| (**one).cmp(node));
             place.ok().map(|place| fresh.reporting[place].1)
@@ -83,7 +100,7 @@ fn merge_by_node(known: Vec<Gap>, fresh: Vec<Gap>) -> Vec<Gap> {
 }
 
 /// Whether it is the gap of a node that still does not report.
-fn is_ongoing(gap: &Gap) -> bool {
+pub fn is_ongoing(gap: &Gap) -> bool {
     gap.lost.is_none() && gap.until.is_none()
 }
 

@@ -15,12 +15,15 @@ use super::cluster::warning;
 use super::selectors::target;
 use super::window::format_duration;
 use super::{Check, CheckName, CheckResult, failure};
+use crate::coverage;
 
 /// The agent's source of flows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LiveSource {
     /// The age of its newest flow in seconds; `None` if it has sent none.
     pub silence: Option<i64>,
+    /// The age of its newest flow that did not fail, if the agent reports that.
+    pub without_success: Option<i64>,
     /// The nodes on which it misses connections that were open at its start; `None` for all.
     pub unlisted_nodes: Option<Vec<String>>,
 }
@@ -44,16 +47,36 @@ pub fn find_blind_spots(
             .is_some_and(|listed| pods.details.iter().all(|pod| listed.details.contains(pod)))
     };
     let pods = old_pods(index, object).filter(|pods| misses_open && !is_listed(pods));
-    let checks = [source.and_then(silence), lookups, pods, hidden_addresses(index, object)];
+    let checks = [
+        source.and_then(silence),
+        unwatched(index, object),
+        lookups,
+        pods,
+        hidden_addresses(index, object),
+    ];
     checks.into_iter().flatten().collect()
 }
 
+fn unwatched(index: &Index, object: &Resource) -> Option<Check> {
+    let details = coverage::unwatched(index, object).iter().map(ToString::to_string).collect();
+    let check = warning(
+        CheckName::Source,
+        "parts of the workload's traffic that were not watched",
+        details,
+    )?;
+    let hint = "learn their flows too, or accept with --accept source";
+    Some(Check { result: CheckResult::Fail, hint: Some(hint.to_owned()), ..check })
+}
+
 fn silence(source: &LiveSource) -> Option<Check> {
+    let limit = netenf_api::flow_source::MAX_SILENCE.as_secs().cast_signed();
     let message = match source.silence {
-        Some(seconds)
-            if seconds <= netenf_api::flow_source::MAX_SILENCE.as_secs().cast_signed() =>
-        {
-            return None;
+        Some(seconds) if seconds <= limit => {
+            let seconds = source.without_success.filter(|seconds| *seconds > limit)?;
+            format!(
+                "the source has sent only failed connections for {}, as it does at a high log level",
+                format_duration(seconds)
+            )
         }
         Some(seconds) => format!("the source has sent no flow for {}", format_duration(seconds)),
         None => "the source has sent no flow".to_owned(),

@@ -1,7 +1,7 @@
 //! Checks that flows were recorded for long enough, and that no rule is new.
 
 use netenf_api::Provenance;
-use netenf_learn::INCOMPLETE;
+use netenf_learn::GapKind;
 use netenf_learn::wording::pluralize;
 use netenf_proposals::lifecycle::Resource;
 
@@ -57,8 +57,13 @@ fn gaps(object: &Resource) -> Option<String> {
     let gaps = object.gaps();
     let lost: i64 = gaps.iter().filter_map(|gap| gap.lost).fold(0, i64::saturating_add);
     let lost = if lost > 0 { format!(" ({lost} events lost)") } else { String::new() };
-    let omissions: Vec<_> =
-        gaps.iter().filter_map(|gap| gap.reason.strip_prefix(INCOMPLETE)).collect();
+    let omissions: Vec<_> = gaps
+        .iter()
+        .filter_map(|gap| {
+            let GapKind::Incomplete(omission) = GapKind::of(&gap.reason) else { return None };
+            Some(omission)
+        })
+        .collect();
     let causes =
         if omissions.is_empty() { String::new() } else { format!(": {}", omissions.join("; ")) };
     (!gaps.is_empty()).then(|| format!("{}{lost}{causes}", pluralize(gaps.len(), "gap")))

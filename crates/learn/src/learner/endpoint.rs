@@ -14,7 +14,10 @@ use crate::config::PeerKind;
 use crate::gap::MAX_NODES;
 use crate::identity::Identity;
 use crate::label::{Keys, StableLabels, differing_keys};
-use crate::observation::{Entities, FlowEndpoint, Observation, Provider, ReportedIdentity};
+use crate::observation::{
+    Direction, Entities, FlowEndpoint, Observation, Provider, ReportedIdentity,
+};
+use crate::reporting::{Reports, has_both_ends};
 use crate::resolve::{
     ResolvedIdentity, WAYPOINT, depends_on_time, has_only_dns_name, hidden_client, is_remote,
     remote_identity, resolve,
@@ -82,6 +85,13 @@ impl<D: ClusterLookup> Learner<D> {
             Some(node_port) => self.identity_id(node_port)?,
             None => source,
         };
+        if has_both_ends(observation.provider) {
+            for (id, direction) in [(source, Direction::Egress), (destination, Direction::Ingress)]
+            {
+                let reports = &mut self.identities[id as usize].reports;
+                *reports = reports.merged(Reports::of(observation, direction));
+            }
+        }
         if !observation.destination.names.is_empty() {
             self.add_asked_names((source, destination), &observation.destination.names);
         }
@@ -330,6 +340,7 @@ impl IdentityRecord {
             is_node_address: false,
             hides_clients: false,
             is_reported_by_ztunnel: false,
+            reports: Reports::default(),
         }
     }
 

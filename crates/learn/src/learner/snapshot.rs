@@ -49,6 +49,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             entries_over_limit: self.entries_over_limit.clone(),
             first_observed: self.first_observed,
             last_observed: self.last_observed,
+            last_success: self.last_success,
             // Only needed to add observations.
             connections: ConnectionTable::new(0, 0),
             icmp_errors: IcmpErrors::default(),

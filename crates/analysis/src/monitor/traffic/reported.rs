@@ -134,9 +134,9 @@ impl CompiledEdge<'_> {
             for (model, policy) in self.protecting(side) {
                 let denied = policy.denied_traffic(render::direction(side), edge);
                 let mut rules = model.rules(side).into_iter().flatten();
-                let has_rule = rules
-                    .any(|rule| matching.iter().any(|found| std::ptr::eq(*found, rule)))
-                    || policy.allows_network(&denied);
+                // A rule for a part of `pub` or `pvt` does not count: the peer may be in another part.
+                let has_rule =
+                    rules.any(|rule| matching.iter().any(|found| std::ptr::eq(*found, rule)));
                 protecting.push((&policy.in_force, has_rule, denied));
             }
         }

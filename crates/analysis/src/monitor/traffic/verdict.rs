@@ -10,6 +10,7 @@ use netenf_policy::{
 use super::{CompiledEdge, Monitor, SideDecision, TrafficEvaluator};
 use crate::hop::doubt_about;
 use crate::hop::unproxied::as_client;
+use crate::monitor::hidden_network::HiddenNetwork;
 
 /// What the policies decide about a recorded connection.
 #[derive(Debug, Clone)]
@@ -54,6 +55,9 @@ impl Monitor {
             let lacks_address = compiled.source.lacks_address || compiled.destination.lacks_address;
             if (has_conditions || lacks_address) && verdict.is_denied() {
                 verdict.doubt = evaluator.doubt(edge, &compiled);
+            }
+            if verdict.doubt.is_none() {
+                verdict.doubt = compiled.doubt_about_network(edge, &verdict);
             }
             compiled.with_each_family(verdict)
         };
@@ -108,6 +112,28 @@ impl EdgeVerdict<'_> {
 }
 
 impl CompiledEdge<'_> {
+    /// Goldmane reports only whether an address is public or private, so a rule for some of these
+    /// addresses may allow it.
+    fn doubt_about_network(&self, edge: &ObservedEdge, verdict: &EdgeVerdict<'_>) -> Option<Doubt> {
+        let (direction, side) = verdict.denials().find(|(_, side)| !side.is_staged)?;
+        let (_, peer) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+        let (subject, _) = direction.subject_and_peer(&self.source, &self.destination);
+        let network = HiddenNetwork::of(peer)?;
+        let policies = self.monitor.engine().selecting(direction, &subject.endpoints[0]);
+        let mut rules = policies
+            .filter(|policy| !policy.is_staged)
+            .filter_map(|policy| policy.rules(direction))
+            .flatten();
+        rules.find(|rule| {
+            network.may_be_allowed_by(rule)
+                && rule.transports(&self.named_ports).contains(self.transport)
+        })?;
+        doubt_about(
+            &side.decision,
+            "a rule has addresses, and the source hides that of the other end",
+        )
+    }
+
     /// An edge does not store its address family, so its verdict is unknown if only one is allowed. The
     /// client may have called a pod in the family that its Service lacks.
     fn with_each_family(mut self, verdict: EdgeVerdict<'_>) -> EdgeVerdict<'_> {

@@ -95,7 +95,7 @@ fn common_hash<D: ClusterLookup>(learner: &Learner<D>) -> u64 {
     for loss in gaps.iter_mut().filter(|gap| gap.lost.is_some()) {
         (loss.lost, loss.until) = (None, None);
     }
-    hash((sources, gaps, nodes))
+    hash((sources, gaps, nodes, learner.missing_reports()))
 }
 
 pub(super) fn unordered_hash(items: impl IntoIterator<Item: Hash>) -> u64 {

@@ -1,0 +1,91 @@
+//! What the source of flows has watched of one workload in one direction, and what it has not.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+use netenf_api::{Backend, Direction, Gap};
+use netenf_learn::{ClusterLookup as _, GapKind, LogKind, Workload, without_cluster};
+use netenf_objects::Index;
+use netenf_policy::{Endpoint, Protocol};
+use netenf_proposals::gap::is_ongoing;
+use netenf_proposals::lifecycle::Resource;
+
+/// A part of a workload's traffic that nobody watches. Its connections get no rule and no violation.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Unwatched {
+    /// The pods on a node that sends no flows.
+    Node(Arc<str>),
+    /// All but the connections that its peers have logged.
+    OwnEnd,
+    /// The first and the last of some ports that skip the proxy whose log is read.
+    Ports(u16, u16),
+    /// The addresses that skip that proxy.
+    Addresses,
+}
+
+/// What is not watched of the workload and the direction of `object`.
+pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
+    let Some(target) = object.target_ref() else { return BTreeSet::new() };
+    let workload = Workload::new(object.key().namespace, target.workload_kind(), &*target.name);
+    let mut found = BTreeSet::new();
+    for gap in object.gaps().iter().filter(|gap| is_ongoing(gap)) {
+        match GapKind::of(&gap.reason) {
+            GapKind::Unreported => drop(found.insert(Unwatched::OwnEnd)),
+            // Without objects, the pods may still be there.
+            GapKind::Silent if !index.has_workload(&workload) => {
+                found.extend(gap.node.as_deref().map(|node| Unwatched::Node(node.into())))
+            }
+            GapKind::Silent | GapKind::Reported => {
+                found.extend(current_node(index, &workload, gap))
+            }
+            // Istio's policies do not apply to what skips the proxy either.
+            kind if kind.is_of_log(LogKind::Envoy) && object.backend() == Backend::Kubernetes => {
+                let pods = index.endpoints_of(&workload).unwrap_or_default();
+                found.extend(pods.iter().flat_map(|pod| unproxied(pod, object.direction())));
+            }
+            GapKind::Incomplete(_) | GapKind::Interrupted => {}
+        }
+    }
+    found
+}
+
+impl fmt::Display for Unwatched {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Node(node) => {
+                write!(formatter, "its pods on the node {node}, which sends no flows")
+            }
+            Self::OwnEnd => {
+                formatter.write_str("its own end: the log has only the lines of its peers")
+            }
+            Self::Ports(first, last) if first == last => {
+                write!(formatter, "port {first}, which skips its sidecar")
+            }
+            Self::Ports(first, last) => {
+                write!(formatter, "the ports {first}-{last}, which skip its sidecar")
+            }
+            Self::Addresses => formatter.write_str("the addresses that skip its sidecar"),
+        }
+    }
+}
+
+/// The node of a gap, if the workload still has a pod on it.
+fn current_node(index: &Index, workload: &Workload, gap: &Gap) -> Option<Unwatched> {
+    let name = without_cluster(gap.node.as_ref()?);
+    index.nodes_of(workload).into_iter().find(|node| **node == *name).map(Unwatched::Node)
+}
+
+fn unproxied(pod: &Endpoint, direction: Option<Direction>) -> Vec<Unwatched> {
+    let Some(proxy) = pod.proxy_settings() else { return Vec::new() };
+    let is_egress = direction == Some(Direction::Egress);
+    let ports = if is_egress { &proxy.outbound } else { &proxy.inbound };
+    let mut found: Vec<_> = ports
+        .ports(Protocol::Tcp)
+        .map(|range| Unwatched::Ports(*range.start(), *range.end()))
+        .collect();
+    if is_egress && pod.has_unproxied_addresses() {
+        found.push(Unwatched::Addresses);
+    }
+    found
+}
