@@ -96,15 +96,14 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
 #[rstest]
 #[case::without_tokens("42a0bf9a", false)]
 #[case::with_tokens("02cbc483", true)]
+#[case::latest("4e282a9f", true)]
 fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
     #[case] release: &str,
     #[case] has_tokens: bool,
 ) {
     let cluster = Cluster::start();
     let values = "controller.provider.name=node controller.replicas=2";
-    cluster
-        .install_from(&format!("tests/compat/{release}/network-enforcer-0.1.0.tgz"), values)
-        .unwrap();
+    cluster.install_from(&released_chart(release), values).unwrap();
     let files =
         ["objects", "revisions"].map(|name| format!("tests/compat/{release}/cluster/{name}.yaml"));
     let before = create_objects(&cluster, &[&files[0], &files[1]], 19);
@@ -130,8 +129,10 @@ fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
 }
 
 #[rstest]
-fn all_values_of_a_released_chart_are_accepted(#[values("42a0bf9a", "02cbc483")] release: &str) {
-    let chart = format!("tests/compat/{release}/network-enforcer-0.1.0.tgz");
+fn all_values_of_a_released_chart_are_accepted(
+    #[values("42a0bf9a", "02cbc483", "4e282a9f")] release: &str,
+) {
+    let chart = released_chart(release);
     let mut show = Command::new(&*helm::HELM);
     let defaults = run(show.args(["show", "values", &chart]).current_dir(repository())).unwrap();
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -183,4 +184,9 @@ fn assert_current_definitions(cluster: &Cluster) {
         let schema = |it: &Value| it["spec"]["versions"][0]["schema"].to_string().replace(".0", "");
         assert!(schema(&stored) == schema(expected), "{name} differs from its file");
     }
+}
+
+fn released_chart(release: &str) -> String {
+    let version = if release == "4e282a9f" { "0.2.0" } else { "0.1.0" };
+    format!("tests/compat/{release}/network-enforcer-{version}.tgz")
 }

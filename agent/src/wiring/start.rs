@@ -154,7 +154,8 @@ pub(super) fn start(
         lease_annotation,
         stop: stopped,
     });
-    let learning = learning.map(|learning| start_learning(learning, shared.backend, writer, namespace, &mut tasks));
+    let learning = learning
+        .map(|learning| start_learning(learning, shared.backend, writer, namespace, &mut tasks));
     Ok(Parts {
         client,
         controller,

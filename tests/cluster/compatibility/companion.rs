@@ -5,6 +5,7 @@ use std::fs;
 use netenf_testkit::binary::peer_program;
 use netenf_testkit::compatibility::Release;
 use netenf_testkit::control_plane::{ControlPlane, Options};
+use rstest::rstest;
 use serde_json::json;
 
 use super::{changes, load, saved};
@@ -33,11 +34,13 @@ fn record_a_release() {
     fs::write(folder.join("companion.yaml"), objects).unwrap();
 }
 
-#[test]
-fn the_agent_keeps_a_released_companion_until_the_policy_is_demoted() {
+#[rstest]
+fn the_agent_keeps_a_released_companion_until_the_policy_is_demoted(
+    #[values("02cbc483", "4e282a9f")] release: &str,
+) {
     let plane = plane_with_cilium();
     let shop = Kubectl::in_new_namespace(plane.admin(), "shop");
-    let objects = load(plane.admin(), &saved("02cbc483", "companion.yaml"));
+    let objects = load(plane.admin(), &saved(release, "companion.yaml"));
     let rewritten = ["kubectl.kubernetes.io/last-applied-configuration"];
     assert_eq!(
         changes(plane.admin(), &objects, &rewritten),

@@ -7,6 +7,7 @@ use netenf_testkit::command::run;
 use netenf_testkit::compatibility::missing_values;
 use netenf_testkit::control_plane::ControlPlane;
 use netenf_testkit::pki::Pki;
+use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::create_workloads;
@@ -50,13 +51,15 @@ fn the_reports_of_a_released_node_agent_give_rules() {
     );
 }
 
-#[test]
-fn the_denials_of_a_released_enforcer_give_violations() {
+#[rstest]
+fn the_denials_of_a_released_enforcer_give_violations(
+    #[values("02cbc483", "4e282a9f")] release: &str,
+) {
     let plane = plane();
     let shop = Kubectl::in_new_namespace(plane.admin(), "shop");
     create_pods(&shop);
     let agent = start_agent(&plane, &["--provider-tls-mode=insecure"]);
-    run(&mut program(&plane, &agent, "02cbc483")).unwrap();
+    run(&mut program(&plane, &agent, release)).unwrap();
     agent.stop();
 
     let violations = shop.get("wnp/db").unwrap()["status"]["violations"].take();

@@ -20,7 +20,9 @@ pub(super) const WAITING: &str = "deployment-web-egress";
 pub(super) const EXPIRED: &str = "deployment-db-ingress";
 
 #[rstest]
-fn time_limits_hold_and_revisions_can_be_restored(#[values("42a0bf9a", "02cbc483")] release: &str) {
+fn time_limits_hold_and_revisions_can_be_restored(
+    #[values("42a0bf9a", "02cbc483", "4e282a9f")] release: &str,
+) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
     let stock = Kubectl::in_new_namespace(admin, NAMESPACE);

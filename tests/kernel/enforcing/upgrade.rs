@@ -1,9 +1,12 @@
 //! Today's enforcer takes over the rules that the enforcer of a release left in the kernel.
 
 use std::fs;
+use std::path::Path;
+use std::time::UNIX_EPOCH;
 
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::compatibility::{Release, recorded};
+use rstest::rstest;
 use rustix::process::Signal;
 use tokio::runtime::Runtime;
 
@@ -40,11 +43,50 @@ fn record_a_release() {
 }
 
 #[test]
-fn recorded_rules_are_replaced_with_their_known_tuples() {
+#[ignore = "writes the files of a new release"]
+fn record_a_release_with_names() {
+    let cluster = Cluster::create().unwrap();
+    let Node { web, dns, .. } = &cluster.node;
+    let folder = tempfile::tempdir().unwrap();
+    let _agent = cluster.start_agent(&allow_name(&cluster, folder.path()));
+    exchange(&web.udp(0), "10.96.0.10:53", &dns.udp(5353), &answer(b'u'));
+    let text = || fs::read_to_string(folder.path().join("names")).unwrap_or_default();
+    wait("the name is saved", || text().contains("u.test"));
+    fs::write(Release::from_environment().unwrap().recorded().join("enforcer/names"), text())
+        .unwrap();
+}
+
+#[test]
+fn recorded_names_count_without_another_lookup() {
+    let Some(cluster) = Cluster::create() else { return };
+    let saved = fs::read_to_string(recorded("4e282a9f").join("enforcer/names")).unwrap();
+    // The recorded times have passed.
+    let later = (UNIX_EPOCH.elapsed().unwrap().as_secs() + 600).to_string();
+    let words =
+        saved.split(' ').map(|word| if word.parse::<u64>().is_ok() { &later } else { word });
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("names"), words.collect::<Vec<_>>().join(" ")).unwrap();
+    let agent = cluster.start_agent(&allow_name(&cluster, folder.path()));
+    let servers = ["192.0.2.2:443", "192.0.2.3:443"];
+    assert_eq!(servers.map(|server| agent.allows(&cluster.node.web, server)), [true, false]);
+    assert_eq!(agent.metric("damaged_names_total"), 0);
+}
+
+/// Lets `web` reach only `u.test`. Returns the flags of an agent that keeps its names in `folder`.
+fn allow_name(cluster: &Cluster, folder: &Path) -> String {
+    let policy = fs::read_to_string(recorded("02cbc483").join("enforcer/exported.yaml")).unwrap();
+    cluster.request("POST", POLICIES, &yaml(&policy));
+    format!("--dns-servers=10.96.0.10 --names-file={}/names", folder.display())
+}
+
+#[rstest]
+fn recorded_rules_are_replaced_with_their_known_tuples(
+    #[values("02cbc483", "4e282a9f")] release: &str,
+) {
     let Some(cluster) = Cluster::create() else { return };
     let Node { host, web, .. } = &cluster.node;
     // `nft` prints the target NFQUEUE in a form that it cannot load on every kernel.
-    let rules = recorded("02cbc483").join("enforcer/rules.nft");
+    let rules = recorded(release).join("enforcer/rules.nft");
     host.shell(&format!("grep -vi queue '{}' | nft -f -", rules.display()));
     assert!(host.shell(LIST_RULES).contains("10.244.0.2 . 10.244.0.3 . tcp . 8080"));
 

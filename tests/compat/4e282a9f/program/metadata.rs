@@ -1,0 +1,96 @@
+//! Labels, annotations and the field manager that netenf uses on Kubernetes objects.
+
+/// Label on a proposal: promotes it to a policy in this mode.
+pub const PROMOTE_LABEL: &str = "networkenforcer.kubewarden.io/promote";
+
+/// Label on a policy: the name of the proposal that it was promoted from.
+pub const PROMOTED_FROM_LABEL: &str = "networkenforcer.kubewarden.io/promoted-from";
+
+/// Prefix of an annotation on a policy that acknowledges a violation: the violation ID follows, the
+/// value is the reason.
+pub const ACKNOWLEDGE_ANNOTATION_PREFIX: &str = "networkenforcer.kubewarden.io/acknowledge-";
+
+/// Annotation on a proposal or policy: changes to its status that a user asks the agent to make.
+pub const DECISIONS_ANNOTATION: &str = "networkenforcer.kubewarden.io/decisions";
+
+/// Annotation on a policy: limits protect mode to a duration such as `10m`. The agent replaces it
+/// with [`REVERT_AT_ANNOTATION`].
+pub const REVERT_AFTER_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-after";
+
+/// Annotation on a policy: the time at which the agent returns it to monitor mode. Removing it
+/// confirms protect mode.
+pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at";
+
+/// Annotation on a policy with a time limit: the evidence of pruned rules as JSON. At the limit the
+/// agent restores these rules, and keeps the mode.
+pub const REVERT_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-rules";
+
+/// Annotation on a policy: it is not enforced, whatever its mode. The value says since when, and why.
+pub const SUSPENDED_ANNOTATION: &str = "networkenforcer.kubewarden.io/suspended";
+
+/// Label on a native policy that the agent wrote. Unlike its owner reference, it survives a restore.
+pub const MANAGED_LABEL: &str = "networkenforcer.kubewarden.io/managed";
+
+/// Annotation on a proposal: with `true`, the command line promotes it only by name.
+pub const IGNORED_ANNOTATION: &str = "networkenforcer.kubewarden.io/ignored";
+
+/// Label on a revision: a hash of the name of its proposal or policy.
+pub const HISTORY_LABEL: &str = "networkenforcer.kubewarden.io/history";
+
+/// Label on a revision: with `true`, its author may not change what is enforced.
+pub const BY_REVIEWER_LABEL: &str = "networkenforcer.kubewarden.io/by-reviewer";
+
+/// Label on a `NetworkPolicy` or `AuthorizationPolicy` that `kubectl netenf export` wrote.
+pub const EXPORTED_LABEL: &str = "networkenforcer.kubewarden.io/exported";
+
+/// Label on a proposal or on any policy that was derived from manifests.
+pub const DERIVED_LABEL: &str = "networkenforcer.kubewarden.io/derived";
+
+/// Label on a derived policy for an application: its name. Workloads with a policy in protect mode are
+/// taken out of a `NetworkPolicy` with this label.
+pub const APPLICATION_LABEL: &str = "networkenforcer.kubewarden.io/application";
+
+/// Annotation on a derived native policy: the declared connections for which it has no rule.
+pub const UNCOVERED_ANNOTATION: &str = "networkenforcer.kubewarden.io/uncovered";
+
+/// Annotation on a `NetworkPolicy`: extended rules as JSON, which our node agents enforce with it.
+pub const EXTENDED_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/extended-rules";
+
+/// Ends the name of a policy's `ApplicationNetworkPolicy`, which must differ from that of its `NetworkPolicy`.
+pub const COMPANION_SUFFIX: &str = "-names";
+
+/// Annotation on a workload: the peers that connect to it.
+pub const INTENT_FROM_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-from";
+
+/// Annotation on a workload: the peers that it connects to.
+pub const INTENT_TO_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-to";
+
+/// Scheduling gate of a pod, which the agent removes when the pod's policies are in force.
+pub const SCHEDULING_GATE: &str = "networkenforcer.kubewarden.io/policy-ready";
+
+/// Annotation on a pod with [`SCHEDULING_GATE`]: the names of the policies that it waits for.
+pub const WAIT_FOR_ANNOTATION: &str = "networkenforcer.kubewarden.io/wait-for";
+
+/// Annotation on an `AuthorizationPolicy`: with `true`, Istio reports denials instead of enforcing
+/// them. Some versions ignore it and enforce the policy.
+pub const ISTIO_DRY_RUN_ANNOTATION: &str = "istio.io/dry-run";
+
+/// Annotation on the agent's Lease: the source of flows, and the time up to which its observations
+/// are written.
+pub const LEARNED_UNTIL_ANNOTATION: &str = "networkenforcer.kubewarden.io/learned-until";
+
+/// The agent's field manager for server-side apply.
+pub const FIELD_MANAGER: &str = "netenf-agent";
+
+/// The annotation that acknowledges the violation `id`.
+pub fn acknowledge_annotation(id: &str) -> String {
+    format!("{ACKNOWLEDGE_ANNOTATION_PREFIX}{id}")
+}
+
+/// The violation id that an annotation acknowledges.
+pub fn acknowledged_violation_id(annotation: &str) -> Option<&str> {
+    annotation.strip_prefix(ACKNOWLEDGE_ANNOTATION_PREFIX)
+}
+
+#[cfg(test)]
+mod tests;
