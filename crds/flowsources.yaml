@@ -78,6 +78,12 @@ spec:
                       type: string
                   type: object
                 type: array
+              backend:
+                description: The kind of policies that the agent learns and enforces.
+                enum:
+                - kubernetes
+                - istio
+                type: string
               conditions:
                 default: []
                 description: |-
@@ -145,6 +151,12 @@ spec:
                 type: integer
               lastFlow:
                 description: The time of the newest flow.
+                format: date-time
+                type: string
+              lastSuccessfulFlow:
+                description: >-
+                  The time of the newest flow that was neither denied nor failed, or else of the
+                  first flow.
                 format: date-time
                 type: string
               listsSockets:

@@ -8,6 +8,7 @@
 mod admission;
 mod agent;
 mod agent_process;
+mod agreement;
 mod compatibility;
 mod concurrent_edits;
 mod control_plane;

@@ -154,8 +154,7 @@ pub(super) fn start(
         lease_annotation,
         stop: stopped,
     });
-    let learning = learning
-        .map(|learning| start_learning(learning, shared.backend, writer, namespace, &mut tasks));
+    let learning = learning.map(|learning| start_learning(learning, writer, namespace, &mut tasks));
     Ok(Parts {
         client,
         controller,
@@ -253,14 +252,13 @@ impl Shared {
 /// Starts to learn. The returned channel closes when learning has ended.
 fn start_learning(
     learning: Learning,
-    backend: Backend,
     writer: Writer,
     namespace: String,
     tasks: &mut JoinSet<()>,
 ) -> oneshot::Receiver<()> {
     let is_reported = learning.source.provider() != Provider::Replay;
     let reporter = is_reported.then(|| SourceReporter {
-        backend,
+        backend: learning.backend,
         source: Arc::clone(&learning.source),
         state: learning.source_states.subscribe(),
         status: learning.status.clone(),

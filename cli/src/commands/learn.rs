@@ -215,7 +215,7 @@ impl Args {
     ) -> Result<Config, CommandError> {
         if self.recording.has_detected_compat(index) {
             report(
-                "the cluster runs the Amazon VPC CNI, so rules also allow the Service ports (marked compat); --enforcer other leaves them out",
+                "the cluster runs the Amazon VPC CNI, so some Services need wider or further rules (marked compat); --enforcer other leaves them out",
             );
         }
         let namespace = global.selected_namespace();

@@ -17,7 +17,7 @@ const NETWORK: &str = "172.30.0.0/24";
 
 #[rstest]
 fn following_every_hint_leaves_only_failures_about_time(
-    #[values("cilium", "calico", "istio")] network: &str,
+    #[values("cilium", "calico", "calico-vxlan", "istio")] network: &str,
 ) {
     let config = Config {
         cases: 4,
@@ -35,7 +35,7 @@ fn following_every_hint_leaves_only_failures_about_time(
         environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
         let mut failures = Vec::new();
         for _ in 0..MAX_ROUNDS {
-            follow_diff(&environment);
+            follow_diff(&environment, NETWORK);
             failures = follow_preflight(&environment);
             if failures.is_empty() {
                 break;
@@ -47,11 +47,32 @@ fn following_every_hint_leaves_only_failures_about_time(
     result.unwrap();
 }
 
-fn follow_diff(environment: &Environment) {
+/// The person knows either the network of the nodes and the client, or only the client's address.
+#[rstest]
+fn the_advice_admits_the_tunnel_addresses_of_nodes(
+    #[values(NETWORK, "172.30.0.254/32")] network: &str,
+) {
+    let environment = Environment::with_testdata("real/calico-vxlan");
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    follow_diff(&environment, network);
+    follow_preflight(&environment);
+    environment
+        .run_ok("promote --all -n shop --protect --min-window 0s --quiet-period 0s --dir policies");
+    let admitted = |workload| {
+        let policy = environment
+            .run_ok(&format!("export {workload} -n shop --direction ingress --dir policies"));
+        ["10.244.84.128/32", "10.244.247.0/32"].map(|address| policy.contains(address))
+    };
+    assert_eq!(admitted("deployment/web"), [true, true], "both nodes forward the node port");
+    assert!(admitted("deployment/api").contains(&true), "a client is on the network of its node");
+    assert_eq!(admitted("statefulset/db"), [false, false]);
+}
+
+fn follow_diff(environment: &Environment, network: &str) {
     for line in environment.run("diff -n shop --dir policies").stdout.lines() {
         if let Some((_, arguments)) = line.split_once("kubectl netenf allow ") {
             // One rule may cover several items, whose IDs are then gone.
-            environment.run(&format!("allow {}", arguments.replace("NETWORK", NETWORK)));
+            environment.run(&format!("allow {}", arguments.replace("NETWORK", network)));
         }
     }
 }
@@ -79,7 +100,7 @@ fn follow_preflight(environment: &Environment) -> Vec<String> {
 }
 
 /// Follows a hint of the form `add to FIELD of the policy: RULES`.
-fn add_rules(environment: &Environment, name: &str, hint: &str) {
+pub(crate) fn add_rules(environment: &Environment, name: &str, hint: &str) {
     let Some((field, rules)) =
         hint.strip_prefix("add to ").and_then(|rest| rest.split_once(" of the policy: "))
     else {

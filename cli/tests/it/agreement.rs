@@ -92,11 +92,11 @@ fn a_kustomization_is_not_read_as_loose_files(#[case] command: &str, #[case] hin
 }
 
 #[test]
-fn the_port_of_a_service_is_no_fault_where_the_plugin_checks_it() {
+fn the_port_of_a_service_is_a_fault_on_eks_too() {
     let environment = Environment::with_testdata("agreement/aws-service-port");
     environment.write("policy.yaml", environment.read("policy.yaml").replace("8080", "80"));
     let case = Case { environment, fields: json!({"to": "shop/svc/api:80", "right": "works"}) };
-    assert_eq!([case.check(), case.map(""), case.draft(""), case.audit().unwrap()], ["works"; 4]);
+    assert_eq!([case.check(), case.map(""), case.draft(""), case.audit().unwrap()], ["fails"; 4]);
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> + Clone {

@@ -230,7 +230,7 @@ fn skips_a_line_that_is_too_long() {
     1 proposal, 0 uncovered items
     seen, but without a proposal: 1 UnknownOwner
     hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:
-          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml > state.yaml
+          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
           and learn again with --cluster-state state.yaml
     "#);
 }
@@ -271,7 +271,7 @@ fn uses_the_readable_part_of_the_cluster_state() {
     exit 3
     ----- stderr -----
     error: --cluster-state has no Kubernetes objects: none.yaml, line 1: not a Kubernetes object: it has no kind and was left out
-    hint: give the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml
+    hint: give the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
     ");
     let whole = environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml");
     let piped = environment

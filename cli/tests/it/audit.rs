@@ -298,7 +298,9 @@ fn a_namespace_that_no_object_has_is_an_error(#[values("audit --fail-on low", "m
 
 #[test]
 fn sarif_has_what_code_scanning_requires_also_without_a_file() {
-    let run = Environment::new().run("audit -f manifests -o sarif");
+    let environment = Environment::new();
+    let run = environment
+        .run_with_input("audit -f - -o sarif", environment.read("manifests/shop.yaml").as_bytes());
     let log: Value = serde_json::from_str(&run.stdout).unwrap();
     let location = &log["runs"][0]["results"][0]["locations"][0]["physicalLocation"];
     assert_eq!(location["artifactLocation"]["uri"], "Namespace/shop");

@@ -214,7 +214,7 @@ fn reports_unknown_endpoints_with_a_hint() {
     ----- stderr -----
     error: no folder is given, and no cluster is configured
     hint: add --dir DIR, or set NETENF_DIR or KUBECONFIG
-    hint: or give -f or --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml
+    hint: or give -f or --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
     ");
 }
 

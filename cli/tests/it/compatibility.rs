@@ -37,6 +37,9 @@ const LAST_USE: &str = "get -A -o json --dir policies: [0].items[4].status.rules
 /// The intended difference from `02cbc483`, which named the line of the policy instead of that of the rule.
 const RULE_LINE: &str = "audit -f manifests -f draft.yaml -o sarif: [0].runs[0].results[0].locations[0].physicalLocation.region.startLine: 1 is now 6";
 
+/// The intended difference from `02cbc483`, which named no file, so that code scanning hid the result.
+const NAMESPACE_FILE: &str = "audit -f manifests -f draft.yaml -o sarif: [0].runs[0].results[1].locations[0].physicalLocation.artifactLocation.uri: \"Namespace/shop\" is now \"manifests/shop.yaml\"";
+
 fn copy(from: &Path, to: &Path) {
     if from.is_dir() {
         std::fs::create_dir_all(to).unwrap();
@@ -72,7 +75,7 @@ pub(crate) fn with_files_of(release: &str) -> Environment {
 #[rstest]
 #[case("8909e62", &INTENDED)]
 #[case("42a0bf9a", &[CORRECTED, LAST_USE])]
-#[case("02cbc483", &[LEFT_OUT, RULE_LINE, LEFT_OUT_IN_MAP])]
+#[case("02cbc483", &[LEFT_OUT, RULE_LINE, NAMESPACE_FILE, LEFT_OUT_IN_MAP])]
 #[case("4e282a9f", &[])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);

@@ -180,6 +180,7 @@ fn the_preflight_says_what_it_cannot_check_without_objects() {
                   spec: {selector: {}, template: {spec: {hostNetwork: true, containers: []}}}}\n";
     environment.write("state.yaml", environment.read("state.yaml") + plugin);
     environment.run_ok(LEARN);
+    environment.forget_objects("policies");
     let run = environment.run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run"));
     assert!(run.to_string().contains("other clients were not checked"), "{run}");
 }

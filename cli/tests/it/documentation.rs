@@ -156,10 +156,7 @@ fn explains_every_skip_reason() {
 
 #[test]
 fn one_command_gets_the_objects_everywhere() {
-    let source =
-        std::fs::read_to_string(repository().join("cli/src/wiring/cluster_state.rs")).unwrap();
-    let command =
-        source.split("GET_STATE: &str =\n    \"").nth(1).unwrap().split('"').next().unwrap();
+    let command = &netenf_objects::resource::GetState.to_string();
     for place in ["docs/guides/folder.md", "docs/demo/state.yaml"] {
         let text = std::fs::read_to_string(repository().join(place)).unwrap();
         let shown: Vec<&str> =

@@ -85,6 +85,11 @@ impl Environment {
         fs::write(path, text).unwrap();
     }
 
+    /// Makes a folder like a fresh clone, which does not know the files of its objects.
+    pub(crate) fn forget_objects(&self, folder: &str) {
+        fs::remove_file(self.path(folder).join(".netenf/local/objects.json")).unwrap();
+    }
+
     pub(crate) fn read(&self, name: &str) -> String {
         fs::read_to_string(self.path(name)).unwrap()
     }

@@ -502,7 +502,7 @@ fn reports_missing_owners_with_the_command_to_get_them() {
     insta::assert_snapshot!(warning.join("\n"), @"
     warning: --cluster-state lacks the owners of some pods, so their workloads are unknown: ReplicaSet
     hint: get all objects that learning uses:
-          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml > state.yaml
+          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
     ");
     let suggested = run.stderr.lines().find(|line| line.contains("--subjects all"));
     assert!(suggested.is_none_or(|line| !line.contains("ReplicaSet")), "{run}");

@@ -290,6 +290,7 @@ fn an_allowed_violation_whose_service_stays_closed_fails_the_preflight() {
     platform.learn_calls(1, "10.96.0.1,443,TCP", "");
     platform.environment.run_ok("promote --all -A --dir learned");
     platform.learn_calls(2, "10.96.1.2,80,TCP", "");
+    platform.environment.forget_objects("learned");
     platform.environment.run_ok("allow vc8e08a24 --dir learned");
     let run = platform.protect();
     assert!(run.code == 1 && run.stdout.contains("behind the Service shop/api"), "{run}");

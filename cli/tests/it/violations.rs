@@ -333,7 +333,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     skipped: 6 Reply
     warning: --cluster-state has none of the 3 workloads of this recording; the selectors of missing ones come from flows
     hint: run without --cluster-state, or give the objects of the same cluster and time:
-          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol -A -o yaml > state.yaml
+          kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
     listed: 1 violation with 3 connections
     ");
     insta::assert_snapshot!(violations("--cluster-state policy.yaml"), @"

@@ -15,7 +15,7 @@ use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Protocol, Waypoint};
 
-use crate::hop::{Ports, Proxy, doubt_about};
+use crate::hop::{Detour, Ports, Proxy, doubt_about};
 use crate::monitor::EdgeVerdict;
 use crate::reachability::{Answer, Reachability};
 

@@ -34,10 +34,10 @@ pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
             GapKind::Unreported => drop(found.insert(Unwatched::OwnEnd)),
             // Without objects, the pods may still be there.
             GapKind::Silent if !index.has_workload(&workload) => {
-                found.extend(gap.node.as_deref().map(|node| Unwatched::Node(node.into())))
+                found.extend(gap.node.as_deref().map(|node| Unwatched::Node(node.into())));
             }
             GapKind::Silent | GapKind::Reported => {
-                found.extend(current_node(index, &workload, gap))
+                found.extend(current_node(index, &workload, gap));
             }
             // Istio's policies do not apply to what skips the proxy either.
             kind if kind.is_of_log(LogKind::Envoy) && object.backend() == Backend::Kubernetes => {

@@ -1,5 +1,6 @@
 //! The connections that the cluster's objects declare, as `derive` finds them.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::io::{self, BufRead};
 use std::sync::Arc;
@@ -54,13 +55,18 @@ impl Declarations {
     }
 
     /// All connections, including those of further replicas.
-    pub fn into_expected(self) -> Declared {
-        self.derive(&Index::default(), |_| true)
+    pub fn into_expected(self, index: &Index) -> Declared {
+        self.derive(index, |_| true, Vec::new())
     }
 
     /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
     pub fn to_declared(&self, index: &Index) -> Declared {
-        self.derive(index, |edge| !edge.is_for_more_replicas())
+        let mut declared =
+            self.derive(index, |edge| !edge.is_for_more_replicas(), control_plane_calls(index));
+        declared
+            .unchecked
+            .extend(index.top_workloads().flat_map(|workload| probes(index, workload)));
+        declared
     }
 
     /// Only [`Declared::operands`].
@@ -71,11 +77,16 @@ impl Declarations {
         if self.documents.objects.is_empty() {
             Vec::new()
         } else {
-            self.derive(index, |_| false).operands
+            self.derive(index, |_| false, Vec::new()).operands
         }
     }
 
-    fn derive(&self, index: &Index, is_wanted: fn(&&Edge) -> bool) -> Declared {
+    fn derive(
+        &self,
+        index: &Index,
+        is_wanted: fn(&&Edge) -> bool,
+        of_sidecars: Vec<DeclaredConnection>,
+    ) -> Declared {
         // The network plugin decides about rules, and not about connections.
         let options = Options {
             enforcer: Plugin::named("calico"),
@@ -101,14 +112,16 @@ impl Declarations {
             (workload.id.clone(), PodEndpoint { labels, ports: ports.collect(), ..pod })
         });
         let mut declared = Declared { operands: operands.collect(), ..Declared::default() };
-        declared.connections = control_plane_calls(index);
+        declared.connections = of_sidecars;
         let sidecars: Vec<_> =
             declared.connections.iter().map(|call| call.client.clone()).collect();
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
         // Each cluster binds some roles to all accounts.
         let is_for_all_accounts = |edge: &Edge| edge.is_hint() && edge.has_rule(Rule::RoleBinding);
-        for edge in edges.filter(|edge| !edge.is_dns() && !is_for_all_accounts(edge)) {
+        let edges = edges.filter(|edge| !edge.is_dns() && !is_for_all_accounts(edge));
+        for edge in edges.flat_map(|edge| with_running_ends(edge, &derivation, index)) {
+            let edge = &*edge;
             let mut add = |edge: &Edge, kind| {
                 declared.unchecked.extend(unchecked_connections(&derivation, edge, kind));
             };
@@ -134,9 +147,6 @@ impl Declarations {
                 declared.connections.extend(connection);
             }
         }
-        declared
-            .unchecked
-            .extend(index.top_workloads().flat_map(|workload| probes(index, workload)));
         declared.unroutable = derivation.unroutable;
         declared.unroutable.retain(|call| call.is_confirmed_by(index));
         declared
@@ -199,6 +209,33 @@ impl Declarations {
             });
         }
     }
+}
+
+/// The edge, with the workloads that an operator has created in place of its custom resource.
+fn with_running_ends<'a>(
+    edge: &'a Edge,
+    derivation: &Derivation<'_>,
+    index: &Index,
+) -> Vec<Cow<'a, Edge>> {
+    let running = |end: &EdgeEnd| {
+        let EdgeEnd::Workload(id) = end else { return None };
+        let operand =
+            derivation.workloads.get(id).filter(|workload| workload.origin == Origin::Operand)?;
+        let selected = index.selected_by(&id.namespace, &operand.selector);
+        (!selected.is_empty()).then(|| selected.into_iter().map(EdgeEnd::Workload).collect())
+    };
+    let (sources, destinations) = (running(&edge.source), running(&edge.destination));
+    if sources.is_none() && destinations.is_none() {
+        return vec![Cow::Borrowed(edge)];
+    }
+    let destinations = destinations.unwrap_or_else(|| vec![edge.destination.clone()]);
+    let mut edges = Vec::new();
+    for source in sources.unwrap_or_else(|| vec![edge.source.clone()]) {
+        for destination in destinations.iter().cloned() {
+            edges.push(Cow::Owned(Edge { source: source.clone(), destination, ..edge.clone() }));
+        }
+    }
+    edges
 }
 
 fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedConnection> {

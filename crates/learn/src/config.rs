@@ -117,7 +117,7 @@ pub enum PeerScope {
 /// Deviations of network plugins from Kubernetes' rules. Proposals are adapted to them on request.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Compat {
-    /// The plugin also checks the service's own port, before translation, so rules must include it.
+    /// The plugin checks the address and port of a Service, before translation.
     pub service_ports: bool,
     /// The plugin denies traffic from a pod's own node, such as kubelet probes, unless a rule
     /// allows it.

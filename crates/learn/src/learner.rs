@@ -283,7 +283,7 @@ impl<D: ClusterLookup> Learner<D> {
             return missing;
         }
         let mut workloads = BTreeMap::<&Workload, Reports>::new();
-        for record in self.identities.iter() {
+        for record in &self.identities {
             let owner = record.found_workload.map_or(record, |id| &self.identities[id as usize]);
             if let Some(workload) = owner.identity.workload() {
                 let known = workloads.entry(workload).or_default();

@@ -83,6 +83,8 @@ pub(crate) struct EdgeTotals {
     pub(crate) reporting_nodes: ReportingNodes,
     /// Whether a source that misses some answers has reported none.
     pub(crate) may_lack_answer: bool,
+    /// Whether a log says of each attempt that it failed; `None` without attempts.
+    pub(crate) has_only_failed: Option<bool>,
     /// The services that clients addressed: the smallest ones, sorted.
     pub(crate) services: Box<[Arc<ServiceRef>]>,
     /// The smallest observed pair of pod names.

@@ -84,12 +84,12 @@ impl<'a> Lister<'a> {
             match self.list_resource(resource, namespaces, &mut |list| add(resource.purpose, list))
             {
                 Ok(Listed::Forbidden) if !self.unread.forbidden.contains(&resource) => {
-                    self.unread.forbidden.push(resource)
+                    self.unread.forbidden.push(resource);
                 }
                 Ok(Listed::Read | Listed::NotServed | Listed::Forbidden) => {}
                 // The conversion webhook of one operator may be down.
                 Err(error) if !resource.purpose.is_required() && error.code().is_some() => {
-                    self.unread.failures.push(error.to_string())
+                    self.unread.failures.push(error.to_string());
                 }
                 Err(error) => return Err(error),
             }

@@ -188,7 +188,7 @@ impl Inputs {
 
     fn add_existing(&mut self, location: &str, text: &mut dyn BufRead) -> io::Result<()> {
         self.cluster.read_existing(location, text, &self.namespace, &mut |object| {
-            self.declarations.add(object)
+            self.declarations.add(object);
         })
     }
 }

@@ -130,7 +130,7 @@ impl ClusterObjects {
             match &mut self.declarations {
                 // Reading from memory does not fail.
                 Some(declarations) if purpose.only_declares() => {
-                    drop(declarations.read(list.as_bytes()))
+                    drop(declarations.read(list.as_bytes()));
                 }
                 Some(_) | None => self.add_list(list),
             }

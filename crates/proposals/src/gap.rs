@@ -37,7 +37,7 @@ pub(crate) fn update(known: Vec<Gap>, fresh: &Proposal) -> Vec<Gap> {
         if GapKind::of(&gap.reason) == GapKind::Silent
             && new.iter().all(|other| key(other) != key(gap))
         {
-            let last = fresh.evidence.iter().map(|rule| rule.last_seen).max().flatten();
+            let last = fresh.evidence.iter().map(|rule| rule.last).max().flatten();
             gap.until = later(gap.since.clone(), last.or(fresh.learned_since).and_then(api_time));
         }
         let reports = |node: &str| {

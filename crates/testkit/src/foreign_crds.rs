@@ -16,7 +16,7 @@ const POLICY_GROUP: &str = "policy.networking.k8s.io";
 const CALICO_GROUP: &str = "projectcalico.org";
 
 /// Kind, plural, group, version and scope.
-const KINDS: [[&str; 5]; 7] = [
+const KINDS: [[&str; 5]; 10] = [
     ["AuthorizationPolicy", "authorizationpolicies", "security.istio.io", "v1", "Namespaced"],
     ["AdminNetworkPolicy", "adminnetworkpolicies", POLICY_GROUP, "v1alpha1", "Cluster"],
     [
@@ -29,6 +29,9 @@ const KINDS: [[&str; 5]; 7] = [
     ["ClusterNetworkPolicy", "clusternetworkpolicies", POLICY_GROUP, "v1alpha2", "Cluster"],
     ["Certificate", "certificates", "cert-manager.io", "v1", "Namespaced"],
     ["Issuer", "issuers", "cert-manager.io", "v1", "Namespaced"],
+    ["Gateway", "gateways", "gateway.networking.k8s.io", "v1", "Namespaced"],
+    ["Prometheus", "prometheuses", "monitoring.coreos.com", "v1", "Namespaced"],
+    ["Server", "servers", "policy.linkerd.io", "v1beta3", "Namespaced"],
     ["ServiceMonitor", "servicemonitors", "monitoring.coreos.com", "v1", "Namespaced"],
 ];
 

@@ -34,8 +34,11 @@ pub fn preflight_warnings(
             lines.push("no rules: everything would be denied".to_owned());
         }
         // The others say whether it is time to begin, or whether the policy has an effect.
-        let is_about_traffic =
-            |name| ![CheckName::Window, CheckName::Quiet, CheckName::Enforcer].contains(&name);
+        // `export` has its own warning about other namespaces.
+        let is_about_traffic = |name| {
+            ![CheckName::Window, CheckName::Quiet, CheckName::Enforcer, CheckName::Namespaces]
+                .contains(&name)
+        };
         for check in checks
             .into_iter()
             .filter(|check| check.result == CheckResult::Fail && is_about_traffic(check.name))

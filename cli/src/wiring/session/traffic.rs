@@ -126,8 +126,11 @@ impl Session {
         let mut objects = ClusterObjects::default();
         objects.declarations = Some(Declarations::new(namespace));
         objects.load(request(&self.or_remembered(state), cluster, namespace))?;
-        let Declared { connections: declared, unchecked, .. } =
-            objects.declarations.take().map(Declarations::into_expected).unwrap_or_default();
+        let Declared { connections: declared, unchecked, .. } = objects
+            .declarations
+            .take()
+            .map(|all| all.into_expected(&objects.index))
+            .unwrap_or_default();
         let index = into_index(objects, &self.reporter);
         let mut traffic = RecordedTraffic { declared, unchecked, ..self.traffic_with(index)? };
         if let Some(cluster) = cluster {

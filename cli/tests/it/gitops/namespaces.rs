@@ -11,6 +11,7 @@ fn namespaces_are_selected_by_their_labels() {
         "{name: pay-staging}",
         "{name: pay-staging, labels: {team: pay}}",
     );
+    environment.forget_objects("policies");
     expect(
         environment,
         "promote --namespace-selector team=pay --dir policies",

@@ -83,6 +83,8 @@ impl<D: ClusterLookup> Learner<D> {
             observation.provider == Provider::Goldmane && observation.idle_since.is_none();
         totals.may_lack_answer |= observation.answered == Some(false)
             && (is_active_window || observation.is_listed_socket());
+        *totals.has_only_failed.get_or_insert(true) &=
+            observation.answered == Some(false) && matches!(observation.provider, Provider::Log(_));
         add_details(totals, observation, service);
         Ok(edge)
     }
@@ -203,6 +205,7 @@ impl<D: ClusterLookup> Learner<D> {
             connections: 0,
             reporting_nodes: ReportingNodes::NONE,
             may_lack_answer: false,
+            has_only_failed: None,
             services: Box::default(),
             example: None,
         });

@@ -186,6 +186,11 @@ impl MergedEdges {
             && self.members(edge, learner).all(|totals| learner.is_denied_at_server(totals));
         if is_denied {
             EdgeState::Refused
+        } else if answered == 0
+            && self.members(edge, learner).all(|totals| totals.has_only_failed == Some(true))
+            && edge.inferred.is_none()
+        {
+            EdgeState::Unanswered
         } else if answered > 0
             || edge.inferred.is_some()
             || (lacks_answer && !would_report_answers())

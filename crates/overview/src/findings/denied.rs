@@ -6,10 +6,10 @@ use netenf_analysis::preflight::{Certainty, Host};
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::proposal::Peer as End;
 use netenf_learn::wording::pluralize;
-use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _, PeerType};
+use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
-    Protocol, Rule, Transport,
+    Rule, Transport,
 };
 
 use super::Audit;

@@ -1,4 +1,4 @@
-{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop}, spec: {clusterIP: 10.96.0.80, selector: {app: api}, ports: [{port: 80, targetPort: 8080}]}}
+{apiVersion: v1, kind: Service, metadata: {name: api, namespace: shop}, spec: {clusterIP: 10.96.0.80, selector: {app: api}, ports: [{name: first, port: 80, targetPort: 8080}, {name: second, port: 81, targetPort: 8080}]}}
 ---
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: api, namespace: shop}, spec: {selector: {matchLabels: {app: api}}, template: {metadata: {labels: {app: api}}}}}
 ---

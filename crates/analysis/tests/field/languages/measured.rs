@@ -52,7 +52,7 @@ struct Case {
 
 #[rstest]
 #[case::cilium("cilium", 463, UNKNOWN_ON_CILIUM)]
-#[case::calico("calico", 18200, UNKNOWN_ON_CALICO)]
+#[case::calico("calico", 18340, UNKNOWN_ON_CALICO)]
 #[case::istio("istio", 1002, UNKNOWN_ON_ISTIO)]
 fn no_answer_differs_from_the_packets(
     #[case] network: &str,

@@ -80,6 +80,8 @@ fn decodes_all_fields_of_a_flow() {
         dns: None,
         connections: 3,
         connection_key: observation.connection_key,
+        log_cluster: None,
+        is_forwarded: false,
         error: None,
     };
     assert_eq!(observation, expected);

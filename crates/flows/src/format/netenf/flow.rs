@@ -143,6 +143,8 @@ impl From<Flow> for Observation {
             dns: flow.dns.map(|Dns { query, addresses }| DnsAnswer { query, addresses }.into()),
             connections: flow.connections,
             connection_key: flow.connection_key,
+            log_cluster: None,
+            is_forwarded: false,
             error: flow.error,
         }
     }

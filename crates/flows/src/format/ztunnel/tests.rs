@@ -81,6 +81,8 @@ fn decodes_all_fields_of_a_connection() {
         dns: None,
         connections: 1,
         connection_key: observation.connection_key,
+        log_cluster: None,
+        is_forwarded: false,
         error: None,
     };
     assert_eq!(observation, expected);
@@ -297,6 +299,8 @@ fn decodes_decisions_of_policies(#[case] message: &str, #[case] verdict: Verdict
         dns: None,
         connections: 1,
         connection_key: observation.connection_key,
+        log_cluster: None,
+        is_forwarded: false,
         error: None,
     };
     assert_eq!(observation, expected);

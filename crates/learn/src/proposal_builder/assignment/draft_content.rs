@@ -1,6 +1,5 @@
 //! Fills the draft of one proposal with all traffic of its subject.
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 

@@ -54,7 +54,8 @@ pub(super) fn subject_hashes<D: ClusterLookup>(
     for (id, edge) in learner.edges.iter().enumerate() {
         let counts =
             (edge.first, edge.last, edge.observations, edge.connections, totals.attempts.get(id));
-        let answers = (edge.may_lack_answer, learner.reports_answers_of(edge));
+        let answers =
+            (edge.may_lack_answer, edge.has_only_failed, learner.reports_answers_of(edge));
         add(
             edge.key.source,
             edge.key.destination,

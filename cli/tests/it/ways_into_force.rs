@@ -1,0 +1,64 @@
+//! Each way into force has the preflight, with the objects from which the folder was learned.
+
+use std::fs;
+
+use rstest::rstest;
+
+use crate::environment::Environment;
+
+const PROTECT: &str =
+    "promote statefulset-api-ingress -n shop --protect --accept window,quiet --dir policies";
+
+/// The recording has one client of `api`. Only the objects show that it is a webhook too.
+fn with_webhook() -> Environment {
+    let environment = Environment::with_testdata("agreement/control-allowed");
+    let webhook = "- {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: check}, \
+                   webhooks: [{clientConfig: {service: {namespace: shop, name: api, port: 80}}}]}";
+    environment.write("objects.yaml", environment.read("objects.yaml") + webhook);
+    environment
+        .run_ok("learn --input-file flows.jsonl --cluster-state objects.yaml --dir policies");
+    environment
+}
+
+#[rstest]
+#[case::promote(PROTECT, 1)]
+#[case::export("export --assume-protect --dir policies", 0)]
+#[case::export_to_folder("export --assume-protect --form wnp --output-dir out --dir policies", 0)]
+fn a_declared_call_that_would_be_blocked_is_named(#[case] command: &str, #[case] code: i32) {
+    let run = with_webhook().run(command);
+    assert!(run.stderr.contains("using the objects of objects.yaml"), "{run}");
+    assert!(
+        run.code == code && run.to_string().contains("validatingwebhookconfiguration/check"),
+        "{run}"
+    );
+}
+
+#[test]
+fn resuming_names_it_too() {
+    let environment = with_webhook();
+    environment.run_ok(&format!("{PROTECT} --accept declared"));
+    environment.run_ok("demote --suspend statefulset-api-ingress -n shop --dir policies");
+    let run = environment.run("promote --resume statefulset-api-ingress -n shop --dir policies");
+    assert!(run.code == 0 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
+}
+
+#[test]
+fn an_export_names_the_recorded_connections_that_it_blocks() {
+    let run = Environment::with_proposals()
+        .run("export deployment/web -n shop --assume-protect --dir policies");
+    insta::assert_snapshot!(run.stderr, @"");
+}
+
+#[test]
+fn the_objects_move_with_the_folder_and_are_missed_when_they_are_gone() {
+    let environment = with_webhook();
+    fs::create_dir(environment.path("moved")).unwrap();
+    for name in ["policies", "objects.yaml"] {
+        fs::rename(environment.path(name), environment.path("moved").join(name)).unwrap();
+    }
+    let command = PROTECT.replace("policies", "moved/policies");
+    assert_eq!(environment.run(&command).code, 1);
+    fs::remove_file(environment.path("moved/objects.yaml")).unwrap();
+    let run = environment.run(&command);
+    assert!(run.stderr.contains("objects.yaml, which is gone"), "{run}");
+}
