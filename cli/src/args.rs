@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
 use clap::{Args, ValueEnum};
 use netenf_client::{ClientError, Connection};
+use netenf_proposals::text::{Namespaces, Place};
 use netenf_store::Scope;
 
 use crate::error::CommandError;
@@ -120,13 +121,14 @@ impl GlobalArgs {
         if self.cluster.is_some() { "the cluster" } else { "the folder" }
     }
 
-    /// The flags that select the same namespaces.
-    pub(crate) fn namespace_flags(&self) -> Vec<String> {
-        match &self.namespace {
-            _ if self.all_namespaces => vec!["-A".to_owned()],
-            Some(name) => vec!["-n".to_owned(), name.clone()],
-            None => Vec::new(),
-        }
+    /// Where suggested commands have to work.
+    pub(crate) fn place(&self) -> Place {
+        let namespaces = if self.all_namespaces {
+            Some(Namespaces::All)
+        } else {
+            self.namespace.clone().map(Namespaces::One)
+        };
+        Place { namespaces, store: self.store_flags() }
     }
 
     /// The flags by which a suggested command reaches the same store. Credentials are left out.

@@ -8,7 +8,9 @@ use netenf_client::ClientError;
 use netenf_derive::NoEnforcer;
 use netenf_flows::{Content, Format, ReplayError};
 use netenf_loader::{InputErrorKind, LoadError};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Refusal;
+use netenf_proposals::text::{Advice, Subcommand};
 use netenf_store::StoreError;
 use netenf_workflow::{Level, RequestError, UserMessage};
 
@@ -35,7 +37,7 @@ struct Failure {
     exit: Exit,
     message: String,
     causes: Vec<String>,
-    hints: Vec<String>,
+    hints: Vec<Advice>,
 }
 
 // === impl CommandError ===
@@ -64,7 +66,7 @@ impl CommandError {
     }
 
     /// Adds a hint: what the user can do next.
-    pub(crate) fn with_hint(mut self, hint: impl Into<String>) -> Self {
+    pub(crate) fn with_hint(mut self, hint: impl Into<Advice>) -> Self {
         self.0.hints.push(hint.into());
         self
     }
@@ -114,11 +116,14 @@ impl From<NoEnforcer> for CommandError {
     fn from(error: NoEnforcer) -> Self {
         Self::negative(format!("nothing was derived: {error}")).with_hint(match error {
             NoEnforcer::NotFound => {
-                "name it with --enforcer, or add the cluster's objects with --cluster-state"
+                "name it with --enforcer, or add the cluster's objects with --cluster-state".into()
             }
             NoEnforcer::Absent(_) => {
-                "run kubectl netenf install --enforce or install a network plugin that enforces them, \
-                 or name it with --enforcer"
+                advice![
+                    "run ",
+                    Subcommand::Install.with(["--enforce"]),
+                    " or install a network plugin that enforces them, or name it with --enforcer"
+                ]
             }
         })
     }
@@ -179,7 +184,7 @@ impl From<LoadError> for CommandError {
             InputErrorKind::Unreadable => Exit::Failed,
             InputErrorKind::NoWorkloads => Exit::Negative,
         };
-        let (causes, hints) = (causes(&error), Vec::from_iter(error.hint));
+        let (causes, hints) = (causes(&error), Vec::from_iter(error.hint.map(Advice::from)));
         Self(Box::new(Failure { exit, message: error.message, causes, hints }))
     }
 }
@@ -198,7 +203,7 @@ impl From<RequestError> for CommandError {
 
 impl From<&CommandError> for UserMessage {
     fn from(error: &CommandError) -> Self {
-        error.0.hints.iter().fold(Level::Error.message(error.text()), Self::with_hint)
+        error.0.hints.iter().cloned().fold(Level::Error.message(error.text()), Self::with_hint)
     }
 }
 

@@ -26,7 +26,7 @@ fn main() -> ExitCode {
         Err(error) => return print_usage(&with_recording_hint(error)).into(),
     };
     output::set_color(cli.global.color);
-    output::set_place(&cli.global.namespace_flags(), &cli.global.store_flags());
+    output::set_place(cli.global.place());
     cli.global.kube.listener =
         Some(connection_log::listener(cli.global.kube.verbosity.unwrap_or(0)));
     let exit = cli.run().unwrap_or_else(|error| {

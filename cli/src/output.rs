@@ -7,7 +7,6 @@ mod name;
 mod print;
 mod rule;
 mod serialize;
-mod suggestion;
 mod table;
 mod template;
 mod transports;
@@ -19,7 +18,9 @@ pub(crate) use netenf_proposals::text::{
 };
 
 pub(crate) use confirm::{can_ask, confirm};
-pub(crate) use message::{HeldMessages, Reporter, report, report_error, report_message};
+pub(crate) use message::{
+    HeldMessages, Reporter, place, report, report_advice, report_error, report_message, set_place,
+};
 pub(crate) use name::{object_name, policy_name, violation_name};
 pub(crate) use print::{
     BufferedPrinter, ColorChoice, colored, has_template, is_colored, print, set_color, set_template,
@@ -28,7 +29,6 @@ pub(crate) use rule::{peers, ports, restriction};
 pub(crate) use serialize::{
     YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
 };
-pub(crate) use suggestion::{complete_commands, set_place};
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
 pub(crate) use transports::{ports_json, ports_text};

@@ -10,11 +10,13 @@ use netenf_derive::order::{self, Plan, Stage};
 use netenf_derive::{Derivation, Language, backend};
 use netenf_objects::Plugin;
 use netenf_objects::object::Detail;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use serde_json::Value;
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, escaped, print, report, report_advice};
 use crate::wiring::derivation::{
     DeriveArgs, Inputs, has_agent_for_istio, is_incomplete, other_backend_error, still_blocked,
     store, summary,
@@ -170,7 +172,11 @@ fn store_proposals(
     dry_run: DryRunArgs,
 ) -> Result<Exit, CommandError> {
     if cluster.leader().is_err() {
-        report("next: to narrow the inside, run kubectl netenf install, and then derive --save");
+        report_advice(advice![
+            "next: to narrow the inside, run ",
+            Subcommand::Install,
+            ", and then derive --save"
+        ]);
         return Ok(Exit::Done);
     }
     if has_agent_for_istio(cluster) {

@@ -1,6 +1,8 @@
 //! `completion`: prints completion scripts for shells, and installs the one for kubectl.
 
 use clap_complete::Shell;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 
 use crate::error::{CommandError, Exit};
 use crate::output::print;
@@ -45,8 +47,10 @@ pub(crate) fn run(program: fn() -> clap::Command, args: &Args) -> Result<Exit, C
         (Some(Action::Install(args)), None) => install::run(args),
         (None, Some(shell)) => print_script(program(), shell),
         (Some(_), Some(_)) | (None, None) => {
-            Err(CommandError::usage("give either a shell or install")
-                .with_hint("kubectl netenf completion install works for all shells"))
+            Err(CommandError::usage("give either a shell or install").with_hint(advice![
+                Subcommand::Completion.with(["install"]),
+                " works for all shells"
+            ]))
         }
     }
 }

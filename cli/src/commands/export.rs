@@ -14,8 +14,9 @@ use netenf_objects::Index;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::backend::dns_proxy_spec;
 use netenf_proposals::lifecycle::Mapping;
-use netenf_proposals::native_policy;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, native_policy};
 use netenf_store::{Resource, Stored};
 use serde_json::json;
 
@@ -346,9 +347,10 @@ fn add_extended_rules(
             "nothing was exported: cannot export {}: {obstacle}",
             object.key()
         ))
-        .with_hint(
-            "kubectl netenf promote --protect --dry-run lists the rules and their addresses",
-        ));
+        .with_hint(advice![
+            Subcommand::Promote.with(["--protect", "--dry-run"]),
+            " lists the rules and their addresses"
+        ]));
     }
     if enforcer.support.is_none() {
         let source = if index.is_empty() {

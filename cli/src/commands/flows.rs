@@ -9,11 +9,13 @@ use netenf_flows::Record;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{Config, Learner, LostEvents, NodeStatus};
 use netenf_objects::Index;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_proto::netenf::v1::WatchFlowsRequest;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{BufferedPrinter, OrTemplate, escaped, escaped_json, print, report};
+use crate::output::{BufferedPrinter, OrTemplate, escaped_json, print, report, report_advice};
 use crate::wiring::StateArgs;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::{self, FlowInput, live_flows};
@@ -150,10 +152,10 @@ impl Args {
 
     fn report_no_match(&self, filter: &Filter) {
         if self.input.files.is_empty() {
-            report(&escaped(&format!(
-                "no recent flow in {} matches; check -n or -A, and kubectl netenf status",
-                filter.scope()
-            )));
+            report_advice(advice![
+                format!("no recent flow in {} matches; check -n or -A, and ", filter.scope()),
+                Subcommand::Status
+            ]);
         } else {
             let raw = if self.group { "" } else { ", --raw shows all packets" };
             report(&format!("no flow matches; --print-filters shows the parsed filters{raw}"));

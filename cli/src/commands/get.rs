@@ -2,14 +2,16 @@
 
 use clap::ValueEnum;
 use netenf_api::{Provenance, RuleEvidence};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::State;
+use netenf_proposals::text::Subcommand;
 use netenf_store::{Resource, Stored};
 use serde_json::json;
 
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, OrTemplate, Table, print, report};
+use crate::output::{self, OrTemplate, Table, print, report, report_advice};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
@@ -80,9 +82,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     found.retain(|stored| args.has_state(stored));
     print(&args.text(global, &found, &mut Vec::new())?)?;
     if found.is_empty() && search.missing.is_empty() {
-        report(
-            "nothing found; kubectl netenf learn creates proposals, kubectl netenf status shows what was seen",
-        );
+        report_advice(advice![
+            "nothing found; ",
+            Subcommand::Learn,
+            " creates proposals, ",
+            Subcommand::Status,
+            " shows what was seen"
+        ]);
     }
     Ok(session.fail_if_unreadable(search.report_missing(Exit::Done)))
 }

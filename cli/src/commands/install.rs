@@ -10,6 +10,8 @@ use include_dir::{Dir, include_dir};
 use netenf_client::{Agent, Connection};
 use netenf_objects::object::parse_objects;
 use netenf_objects::{Index, Plugin};
+use netenf_proposals::advice;
+use netenf_proposals::text::{Command, Subcommand};
 use netenf_proto::netenf::v1::Provider;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -17,7 +19,7 @@ use tempfile::TempDir;
 use self::certificates::Certificates;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{can_ask, confirm, escaped, print, report};
+use crate::output::{can_ask, confirm, escaped, print, report, report_advice};
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
@@ -105,14 +107,20 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
     report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
     if provider_of(&answer) != Some("node") && answer["config"]["nodeAgent"]["sockets"].is_null() {
-        report(
-            "hint: this source misses connections that are open already, such as database pools; kubectl netenf install --sockets finds them",
-        );
+        report_advice(advice![
+            "hint: this source misses connections that are open already, such as database pools; ",
+            Subcommand::Install.with(["--sockets"]),
+            " finds them"
+        ]);
     }
     if args.dry_run.mode.is_none() && !timeout.is_zero() {
         await_agent(&helm.cluster, &release, timeout)?;
         offer_enforcing(&helm.cluster);
-        report("the agent runs; kubectl netenf learn -A shows what it sees and proposes");
+        report_advice(advice![
+            "the agent runs; ",
+            Command::from(Subcommand::Learn).in_all_namespaces(),
+            " shows what it sees and proposes"
+        ]);
     }
     Ok(Exit::Done)
 }
@@ -281,10 +289,11 @@ fn offer_enforcing(cluster: &Connection) {
     let Ok(status) = Agent::in_cluster(cluster).status() else { return };
     let has_node_agents = status.sources.iter().any(|source| source.provider() == Provider::Node);
     if has_node_agents && status.enforcer.is_empty() {
-        report(
-            "warning: nothing was found that enforces policies, so protect mode may block nothing\n\
-             hint: kubectl netenf install --enforce lets the node agents enforce them",
-        );
+        report_advice(advice![
+            "warning: nothing was found that enforces policies, so protect mode may block nothing\nhint: ",
+            Subcommand::Install.with(["--enforce"]),
+            " lets the node agents enforce them"
+        ]);
     }
 }
 

@@ -14,7 +14,8 @@ use netenf_learn::{
     Workload,
 };
 use netenf_objects::Index;
-use netenf_proposals::render;
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, render};
 use netenf_store::Resource;
 
 use crate::args::{DryRun, GlobalArgs};
@@ -303,9 +304,10 @@ impl Args {
                 let error = CommandError::negative(format!("no flows found for {wanted}"));
                 let similar = similar_names(&wanted, seen.iter().map(String::as_str));
                 return Err(if similar.is_empty() {
-                    error.with_hint(
-                        "kubectl netenf flows --group lists the workloads of a recording",
-                    )
+                    error.with_hint(advice![
+                        Subcommand::Flows.with(["--group"]),
+                        " lists the workloads of a recording"
+                    ])
                 } else {
                     error.with_hint(format!("did you mean {}?", similar.join(" or ")))
                 });

@@ -5,6 +5,8 @@
 
 use std::io::IsTerminal as _;
 
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_tui::{Filter, Message, Model, Pending, Settings, StoreEvent, screenshot, update};
 use ratatui::layout::Size;
 
@@ -67,7 +69,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let has_terminal = std::io::stdin().is_terminal() && std::io::stdout().is_terminal();
     if !has_terminal && !args.plain && !args.once {
         return Err(CommandError::usage("review needs a terminal")
-            .with_hint("add --plain or --once, or use kubectl netenf diff"));
+            .with_hint(advice!["add --plain or --once, or use ", Subcommand::Diff]));
     }
     // A login plugin needs the terminal, so this comes before the first frame.
     let global = global.with_store()?;

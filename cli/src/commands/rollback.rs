@@ -1,5 +1,8 @@
 //! `rollback`: restores an earlier revision.
 
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
+
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::wiring::selection::Selection;
@@ -36,7 +39,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open_for_change(global, "rollback", args.dry_run.mode)?;
     if args.selection.names.is_empty() {
         return Err(CommandError::usage("rollback needs the name of a proposal or policy")
-            .with_hint("kubectl netenf get lists the names, for example deployment-web-egress"));
+            .with_hint(advice![
+                Subcommand::Get,
+                " lists the names, for example deployment-web-egress"
+            ]));
     }
     let found = args.selection.find(&session, global)?;
     let [stored] = found.as_slice() else {

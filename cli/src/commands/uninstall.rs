@@ -2,12 +2,14 @@
 
 use netenf_api::Mode;
 use netenf_client::{ClusterStore, Connection};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::has_time_limit;
+use netenf_proposals::text::Subcommand;
 use netenf_store::{Scope, Store as _, StoreError};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, escaped, print, report, report_advice};
 use crate::wiring::helm::{Helm, Release};
 
 /// Remove the agent from the cluster
@@ -63,16 +65,20 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
     if let Some(stored) = protecting.iter().find(|stored| has_time_limit(&stored.object)) {
         let key = stored.object.key();
         return Err(CommandError::negative(format!("the time limit of the {key} needs the agent"))
-            .with_hint(format!(
-                "demote it first, or run {}",
-                netenf_workflow::commands_for("confirm", &[key]).concat()
-            )));
+            .with_hint(advice![
+                "demote it first, or run ",
+                netenf_workflow::command_for(Subcommand::Confirm, &key)
+            ]));
     }
     if !protecting.is_empty() {
-        report(&format!(
-            "warning: policies that keep denying connections: {}; to end that, run kubectl netenf demote --all -A first",
-            protecting.len()
-        ));
+        report_advice(advice![
+            format!(
+                "warning: policies that keep denying connections: {}; to end that, run ",
+                protecting.len()
+            ),
+            Subcommand::Demote.with(["--all"]).in_all_namespaces(),
+            " first"
+        ]);
     }
     Ok(())
 }

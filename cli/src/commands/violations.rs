@@ -6,8 +6,11 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Violation, ViolationReason};
+use netenf_proposals::advice;
 use netenf_proposals::render::learned_direction;
-use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials, port_name};
+use netenf_proposals::text::{
+    Advice, Subcommand, describe_unexpected_denials, port_name, unexpected_denial_hint,
+};
 use netenf_store::Stored;
 use netenf_workflow::StoreView as _;
 use serde_json::{Value, json};
@@ -15,7 +18,7 @@ use serde_json::{Value, json};
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report};
+use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report, report_advice};
 use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
@@ -130,11 +133,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     print(&args.text(global, &entries, &denials)?)?;
     let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
     if let Some(denials) = describe_unexpected_denials(active.map(|entry| &*entry.violation)) {
-        report(&escaped(&format!("warning: {denials}\nhint: {UNEXPECTED_DENIAL_HINT}")));
+        report_advice(advice![format!("warning: {denials}\nhint: "), unexpected_denial_hint()]);
         if args.recording.is_given() {
-            report(
-                "hint: flows needs the same --input-file, and ack needs kubectl netenf learn with it first",
-            );
+            report_advice(advice![
+                "hint: flows needs the same --input-file, and ack needs ",
+                Subcommand::Learn,
+                " with it first"
+            ]);
         }
     }
     if args.recording.is_given() && !entries.is_empty() {
@@ -158,8 +163,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report(&format!("hidden: {hidden}; --acknowledged also shows these"));
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
         selection::report_empty_namespace(global, session.listing().objects.iter());
-        report(if has_violations {
-            "no violations found that match the filters"
+        report_advice(if has_violations {
+            "no violations found that match the filters".into()
         } else {
             args.no_violations_message(global, &search.objects)
         });
@@ -215,16 +220,24 @@ impl Args {
     }
 
     /// The message if nothing is listed, with the next command if one helps.
-    fn no_violations_message(&self, global: &GlobalArgs, objects: &[&Stored]) -> &'static str {
+    fn no_violations_message(&self, global: &GlobalArgs, objects: &[&Stored]) -> Advice {
         let has_policies = objects.iter().any(|stored| stored.object.as_policy().is_some());
         match (has_policies, self.recording.is_given()) {
-            (true, true) => "no violations found in this recording",
-            (true, false) if global.cluster.is_some() => "no violations found",
+            (true, true) => "no violations found in this recording".into(),
+            (true, false) if global.cluster.is_some() => "no violations found".into(),
             (true, false) => {
-                "no violations found; --input-file finds those of a recording, kubectl netenf learn stores them"
+                advice![
+                    "no violations found; --input-file finds those of a recording, ",
+                    Subcommand::Learn,
+                    " stores them"
+                ]
             }
             (false, _) => {
-                "no violations found, as there are no policies; kubectl netenf promote WORKLOAD creates them"
+                advice![
+                    "no violations found, as there are no policies; ",
+                    Subcommand::Promote.with(["WORKLOAD"]),
+                    " creates them"
+                ]
             }
         }
     }

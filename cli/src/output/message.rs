@@ -2,8 +2,9 @@
 
 use std::io::Write as _;
 use std::sync::mpsc::Sender;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
+use netenf_proposals::text::{Advice, Place};
 use netenf_workflow::{Level, UserMessage};
 
 use crate::error::CommandError;
@@ -15,6 +16,8 @@ const MAX_HELD: usize = 100;
 /// The messages of all threads, and how many were dropped; `None` if they are printed.
 static HELD: Mutex<Option<(Vec<UserMessage>, usize)>> = Mutex::new(None);
 
+static PLACE: OnceLock<Place> = OnceLock::new();
+
 /// Reports the messages of one command, or sends them to a job of the review.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Reporter(pub(crate) Option<Sender<UserMessage>>);
@@ -22,6 +25,22 @@ pub(crate) struct Reporter(pub(crate) Option<Sender<UserMessage>>);
 /// While it exists, reported messages are collected instead of printed.
 #[derive(Debug)]
 pub(crate) struct HeldMessages(());
+
+/// Remembers the namespace and the store that the user has named.
+pub(crate) fn set_place(place: Place) {
+    PLACE.get_or_init(|| place);
+}
+
+/// Where suggested commands have to work.
+pub(crate) fn place() -> &'static Place {
+    static UNKNOWN: Place = Place { namespaces: None, store: Vec::new() };
+    PLACE.get().unwrap_or(&UNKNOWN)
+}
+
+/// Prints a sentence with commands on standard error.
+pub(crate) fn report_advice(advice: Advice) {
+    report_message(Level::Info.message(advice));
+}
 
 /// Prints a text on standard error, as it is.
 pub(crate) fn report(text: &str) {
@@ -32,7 +51,7 @@ pub(crate) fn report(text: &str) {
 
 /// Prints a message on standard error.
 pub(crate) fn report_message(message: UserMessage) {
-    let text = message.to_string();
+    let text = message.text(place());
     if !hold(|| message) {
         write(&text);
     }
@@ -93,9 +112,6 @@ fn held() -> MutexGuard<'static, Option<(Vec<UserMessage>, usize)>> {
 
 fn write(text: &str) {
     // There is no other place to report that standard error is closed.
-    let _ = writeln!(
-        std::io::stderr().lock(),
-        "{}",
-        ProgramName::current().rewrite(&super::complete_commands(text.trim_end()))
-    );
+    let _ =
+        writeln!(std::io::stderr().lock(), "{}", ProgramName::current().rewrite(text.trim_end()));
 }

@@ -8,6 +8,7 @@ use netenf_api::flow_source::MAX_SILENCE;
 use netenf_client::{ClientError, Connection, Leader};
 use netenf_objects::Plugin;
 use netenf_policy::ExtendedSupport;
+use netenf_proposals::advice;
 use netenf_proto::netenf::v1;
 use netenf_workflow::Level;
 use serde::Serialize;
@@ -16,7 +17,7 @@ use super::live_flows;
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::CommandError;
-use crate::output::{escaped, format_time, report};
+use crate::output::{format_time, report_advice};
 
 /// The state of a node that reports, as in the status of a folder.
 const CONNECTED: &str = "Connected";
@@ -144,7 +145,7 @@ impl AgentStatus {
         if let Err(error) = &self.answer {
             let prefix =
                 if self.absence().is_some() { "warning" } else { "note: details are missing" };
-            report(&escaped(&format!("{prefix}: {error}\nhint: {}", error.next_step())));
+            report_advice(advice![format!("{prefix}: {error}\nhint: "), error.next_step()]);
         }
     }
 }

@@ -6,7 +6,8 @@ use netenf_analysis::endpoint::parse_workload;
 use netenf_analysis::suggestion::similar_names;
 use netenf_api::Direction;
 use netenf_policy::Selector;
-use netenf_proposals::label_selector;
+use netenf_proposals::text::{Command, Subcommand};
+use netenf_proposals::{advice, label_selector};
 use netenf_store::{Resource, Stored};
 
 use super::session::Session;
@@ -129,8 +130,10 @@ impl Selection {
         let mut found = self.find_for_change(session, global, all)?;
         found.retain(|stored| stored.object.as_proposal().is_some());
         if found.is_empty() {
-            return Err(CommandError::negative("no proposal is selected")
-                .with_hint("kubectl netenf demote --to proposal turns a policy into one"));
+            return Err(CommandError::negative("no proposal is selected").with_hint(advice![
+                Subcommand::Demote.with(["--to", "proposal"]),
+                " turns a policy into one"
+            ]));
         }
         Ok(found)
     }
@@ -274,7 +277,10 @@ fn not_found<'a>(
         Some((similar, namespace)) => {
             error.with_hint(format!("did you mean {similar} -n {namespace}?"))
         }
-        None => error.with_hint("list all objects with kubectl netenf get -A"),
+        None => error.with_hint(advice![
+            "list all objects with ",
+            Command::from(Subcommand::Get).in_all_namespaces()
+        ]),
     }
 }
 

@@ -8,7 +8,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Backend;
 use netenf_client::ClusterStore;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_proposals::text::shell_word;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_store::{
     Batch, Change, Diagnostic, DirStore, Listing, MissingFolder, NewRevision, Resource,
     ResourceKey, Revision, Scope, Severity, Store, StoreError, UnloadedObjects, Verb, Writer,
@@ -43,8 +44,6 @@ pub(crate) struct Session {
     enforcement: OnceCell<netenf_objects::Index>,
     remembered: OnceCell<netenf_objects::Index>,
     dry_run: Option<DryRun>,
-    /// The flags that name the store, if it was opened for a change.
-    flags: String,
     reporter: Reporter,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
@@ -127,16 +126,14 @@ impl Session {
         command: &str,
         dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
-        let flags =
-            global.store_flags().iter().map(|word| format!(" {}", shell_word(word))).collect();
         let Some(cluster) = &global.cluster else {
             let folder = global.required_folder()?;
             let store = open_folder(folder, command, MissingFolder::Refuse, dry_run)?;
             let session = Self::list(OpenStore::Folder(store), Scope::All, &global.reporter)?;
-            return Self { flags, ..session }.for_change(dry_run);
+            return session.for_change(dry_run);
         };
         global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
-        Ok(Self { dry_run, flags, ..Self::open(global)? })
+        Ok(Self { dry_run, ..Self::open(global)? })
     }
 
     /// Opens and locks the folder for new proposals, and creates it if it is missing. A dry run
@@ -239,7 +236,11 @@ impl Session {
                     && self.folder().is_some_and(StateFiles::is_outdated)
                     && self.rewrite_state(&[]).is_err()
                 {
-                    self.reporter.send([Level::Warning.message("cannot split the folder's state by namespace; kubectl netenf learn shows why")]);
+                    self.reporter.send([Level::Warning.message(advice![
+                        "cannot split the folder's state by namespace; ",
+                        Subcommand::Learn,
+                        " shows why"
+                    ])]);
                 }
             }
             (Some(OpenStore::Cluster(store)), Some(DryRun::Server)) => store.dry_run(batch)?,

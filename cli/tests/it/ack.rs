@@ -120,7 +120,7 @@ fn undo_reports_a_violation_again() {
     exit 1
     ----- stderr -----
     error: vf760ecfd is not acknowledged
-    hint: kubectl netenf violations --dir policies --acknowledged lists those that are
+    hint: kubectl netenf violations --acknowledged --dir policies lists those that are
     ");
     // A rollback restores the rules and keeps the acknowledgement.
     environment.run_ok(ack);
@@ -141,7 +141,7 @@ fn acknowledges_valid_ids_and_reports_the_others() {
     error: no violation has the id "vf760ecfe"
     hint: did you mean vf760ecfd?
     error: no violation has the id "nothing-like"
-    hint: kubectl netenf violations --dir policies --acknowledged lists the ids
+    hint: kubectl netenf violations --acknowledged --dir policies lists the ids
     error: the id "vf7" is too short
     hint: give at least 4 characters
     "#);
@@ -150,7 +150,7 @@ fn acknowledges_valid_ids_and_reports_the_others() {
     exit 1
     ----- stderr -----
     error: no violation has the id "vf760ecfd"
-    hint: kubectl netenf violations -n monitoring --dir policies --acknowledged lists the ids
+    hint: kubectl netenf violations --acknowledged -n monitoring --dir policies lists the ids
     "#);
 }
 
@@ -208,7 +208,7 @@ fn all_needs_a_confirmation() {
     insta::assert_snapshot!(environment.run("ack --all --reason known --dir policies"), @"
     exit 0
     ----- stderr -----
-    nothing to change; kubectl netenf violations --dir policies --acknowledged lists all violations
+    nothing to change; kubectl netenf violations --acknowledged --dir policies lists all violations
     ");
     insta::assert_snapshot!(environment.run("ack --all --undo --yes --dir policies"), @"
     exit 0

@@ -68,6 +68,20 @@ fn the_advice_admits_the_tunnel_addresses_of_nodes(
     assert_eq!(admitted("statefulset/db"), [false, false]);
 }
 
+#[test]
+fn the_review_admits_the_tunnel_address_of_an_allowed_node() {
+    let environment = Environment::with_testdata("real/calico-vxlan");
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    let review = "review --plain -n shop --dir policies --filter dir:ingress";
+    let run = environment.run_with_input(review, b"\n\n\nallow 172.30.0.2/32\ndone\nyes\n");
+    let policy =
+        environment.run_ok("export deployment-api-ingress -n shop --assume-protect --dir policies");
+    assert!(
+        policy.contains("10.244.84.128/32") && run.stderr.contains("also allows"),
+        "{run}{policy}"
+    );
+}
+
 fn follow_diff(environment: &Environment, network: &str) {
     for line in environment.run("diff -n shop --dir policies").stdout.lines() {
         if let Some((_, arguments)) = line.split_once("kubectl netenf allow ") {

@@ -35,7 +35,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
     ");
 }
 
@@ -57,7 +57,7 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
     ");
 }
 
@@ -74,7 +74,7 @@ fn any_allows_all_external_ipv4_and_ipv6_addresses() {
     + allow     -> kube-system/dns                                                                                                  53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                                                                                              8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
     ");
 }
 
@@ -87,7 +87,8 @@ fn allows_a_workload_by_its_pod_labels() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows uv1v9c5
     ----- stderr -----
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow --dir policies ugjtth2 -n shop
+    note: using the objects of state.yaml, as learn did
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
@@ -96,7 +97,7 @@ fn allows_a_workload_by_its_pod_labels() {
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow --dir policies ujr958z --name
+        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name --dir policies
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1
@@ -118,6 +119,8 @@ fn allowing_a_violation_removes_it() {
     exit 0
     ----- stdout -----
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress allows vf760ecfd
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     let run = environment.run("get deployment-web-egress -o wide --dir policies");
     insta::assert_snapshot!(run, @"
@@ -138,6 +141,8 @@ fn a_suggested_port_range_replaces_its_ports() {
     exit 0
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows sfqhgy9
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     let rules = environment.run_ok("get deployment-web-egress --dir policies -o yaml");
     assert!(rules.contains("endPort: 20024"), "{rules}");
@@ -204,7 +209,7 @@ fn warns_about_a_cidr_for_pods() {
     ----- stderr -----
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow --dir policies ugjtth2 -n shop
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
     ");
 }
 

@@ -35,12 +35,12 @@ fn both_ends_of_a_node_port_are_protected_by_the_commands_of_diff() {
     ----- stdout -----
     proposal shop/deployment-api-ingress
     ? uncovered <- nodeport/shop/public  8080/TCP  3x  last 26h ago  NodePort  [uq3khnt]; also seen with a node as the peer, which forwards it
-        a node port hides its clients, so open the port to everyone: kubectl netenf allow --dir policies uq3khnt
+        a node port hides its clients, so open the port to everyone: kubectl netenf allow uq3khnt --dir policies
     proposal shop/deployment-web-egress
     + allow     -> kube-system/dns       53/TCP     0x  infrastructure
     + allow     -> kube-system/dns       53/UDP     0x  infrastructure
     ? uncovered -> nodeport/shop/public  30080/TCP  3x  last 26h ago  NodePort  [u6yytzg]
-        allow the node port and the pods behind it: kubectl netenf allow --dir policies u6yytzg
+        allow the node port and the pods behind it: kubectl netenf allow u6yytzg --dir policies
     ");
     for command in commands(&environment) {
         environment.run_ok(&command);
@@ -81,7 +81,7 @@ fn the_label_that_diff_asks_for_gives_a_cron_job_its_rule() {
     exit 1
     ----- stderr -----
     error: cannot allow traffic in proposal shop/deployment-api-ingress: the labels of the pods of u585vv3 are not known
-    hint: no label selects only its pods: add app.kubernetes.io/name: nightly to spec.jobTemplate.spec.template.metadata.labels of shop/cronjob/nightly and let it connect again, which gives it a rule. To protect without a rule for it: kubectl netenf promote --dir policies deployment-api-ingress -n shop --protect --accept-uncovered u585vv3
+    hint: no label selects only its pods: add app.kubernetes.io/name: nightly to spec.jobTemplate.spec.template.metadata.labels of shop/cronjob/nightly and let it connect again, which gives it a rule. To protect without a rule for it: kubectl netenf promote deployment-api-ingress --protect --accept-uncovered u585vv3 -n shop --dir policies
     ");
     environment.write("state.yaml", state + &cron_job("app.kubernetes.io/name: nightly"));
     environment.run_ok(LEARN);

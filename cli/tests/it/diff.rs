@@ -11,12 +11,12 @@ fn shows_what_a_proposal_allows() {
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow -n shop --dir policies ujr958z --name
+        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name -n shop --dir policies
     ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow -n shop --dir policies uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 -n shop --dir policies
     proposal shop/deployment-web-ingress
     ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [u986z0k]
-        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow -n shop --dir policies u986z0k
+        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
@@ -188,11 +188,15 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
     recorded connections that would be denied: 8 of 126, listed as uncovered: 8
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     insta::assert_snapshot!(environment.run("diff --against-traffic statefulset/db --dir policies"), @"
     exit 0
     ----- stdout -----
     recorded connections that would be denied: 0 of 126
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o markdown"), @"
     exit 1
@@ -202,10 +206,13 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.7) | 443/TCP | 3 | no-rule | ujr958z |
     | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.8) | 443/TCP | 2 | no-rule | ujr958z |
     | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.9) | 443/TCP | 3 | no-rule | ujr958z |
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o yaml"), @"
     exit 2
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: --against-traffic has no -o yaml
     hint: use -o text, markdown or json
     ");
@@ -218,7 +225,7 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     ----- stdout -----
     recorded connections that would be denied: 0 of 0
     ----- stderr -----
-    the folder has no recorded connections; add some with kubectl netenf learn --dir
+    the folder has no recorded connections; add some with kubectl netenf learn --dir empty
     ");
 }
 
@@ -412,6 +419,8 @@ fn against_traffic_applies_cluster_wide_policies() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
     recorded connections that would be denied: 8 of 126, listed as uncovered: 8
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     insta::assert_snapshot!(diff("--cluster-state accept.yaml"), @"
     exit 0
@@ -434,7 +443,7 @@ fn against_traffic_applies_cluster_wide_policies() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
     PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                     pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
@@ -466,6 +475,7 @@ fn against_traffic_ignores_proposals_that_have_a_policy() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP    3       no-rule   <none>
     recorded connections that would be denied: 58 of 126, listed as uncovered: 0
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff -n shop --dir policies
     ");
 }
@@ -495,7 +505,7 @@ fn ignores_only_network_policies_that_the_agent_created() {
         format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
     };
     insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58, listed as uncovered: 0  FAIL  (kubectl netenf diff --against-traffic deployment-web-egress -n shop --cluster-state owned.yaml --dir policies lists them; accept with --accept traffic)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58, listed as uncovered: 0  FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
     recorded connections that would be denied: 58 of 126, listed as uncovered: 0
     error: not promoted: 4 checks failed (deployment-web-egress)
     ");

@@ -54,6 +54,7 @@ fn prints_network_policies_of_protecting_policies() {
       policyTypes:
       - Ingress
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
     "#);
 }
@@ -105,6 +106,8 @@ fn prints_workload_network_policies_without_status() {
           ports:
           - protocol: TCP
             port: 5432
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     ");
     let names = environment.run_ok("export --as wnp --dir policies --assume-protect");
     assert!(!names.contains("mode: monitor"), "{names}");
@@ -116,6 +119,16 @@ fn writes_a_file_per_object_and_a_kustomization() {
     insta::assert_snapshot!(environment.run("export -n shop --assume-protect --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
+    warning: shop/deployment-web-egress fails the preflight
+      uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])
+      recorded connections that would be denied: 8, listed as uncovered: 8
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
+    warning: shop/deployment-web-ingress fails the preflight
+      no rules: everything would be denied
+      uncovered: 1 (Unanswered n2 8080/TCP [u986z0k])
     5 objects and kustomization.yaml written to deploy
     ");
     insta::assert_snapshot!(exported_files(&environment), @"
@@ -147,6 +160,7 @@ fn keeps_a_users_kustomization() {
     insta::assert_snapshot!(environment.run("export statefulset/db --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     1 object written to deploy
     deploy/kustomization.yml is yours and was not changed; add to its resources: shop.statefulset-db-ingress.networkpolicy.yaml
     ");
@@ -162,6 +176,7 @@ fn keeps_a_users_kustomization() {
     insta::assert_snapshot!(environment.run("export statefulset/db --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     1 object written to deploy
     ");
 }
@@ -190,6 +205,7 @@ fn fails_if_the_output_folder_is_a_file() {
     insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
     exit 3
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
     error: deploy is not a folder
     hint: use another path, or move that file away
@@ -208,6 +224,7 @@ fn removes_files_of_policies_that_are_gone() {
     insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
     1 object and kustomization.yaml written to deploy
     deploy/shop.deployment-api-egress.networkpolicy.yaml removed; if you applied it, delete the object: kubectl delete -n shop networkpolicy/deployment-api-egress
@@ -298,6 +315,7 @@ fn never_overwrites_a_users_file() {
     insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
     error: nothing was exported: deploy/shop.statefulset-db-ingress.networkpolicy.yaml exists and was not written by export
     hint: move the file, or give another folder with --output-dir

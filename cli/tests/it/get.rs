@@ -290,7 +290,7 @@ fn fails_if_a_named_workload_is_not_found() {
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get --dir policies -A
+    hint: list all objects with kubectl netenf get -A --dir policies
     "#);
     insta::assert_snapshot!(environment.run("get deployment/web -n monitoring --dir policies"), @r#"
     exit 1

@@ -35,7 +35,7 @@ fn keeps_a_revision_of_every_change() {
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get --dir policies -A
+    hint: list all objects with kubectl netenf get -A --dir policies
     "#);
 }
 
@@ -118,7 +118,7 @@ fn rollback_never_returns_to_protect() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress rolled back to revision 2
     ----- stderr -----
-    the policy still only monitors; kubectl netenf promote -n shop --dir policies --protect makes it deny connections
+    the policy still only monitors; kubectl netenf promote --protect -n shop --dir policies makes it deny connections
     ");
     assert!(environment.run_ok("get statefulset/db --dir policies").contains("monitor"));
 }

@@ -179,6 +179,8 @@ fn lists_the_changes_in_a_folder() {
     .netenf/learned.json
     .netenf/learned/monitoring.jsonl
     .netenf/learned/shop.jsonl
+    .netenf/local/.gitignore
+    .netenf/local/objects.json
     .netenf/lock
     monitoring/statefulset-prometheus-egress.proposal.yaml
     shop/deployment-api-egress.proposal.yaml
@@ -421,7 +423,7 @@ fn external_addresses_become_rules_when_asked() {
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
     ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow --dir policies uv1v9c5
+        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
     ");
 }
 

@@ -211,6 +211,9 @@ fn the_summary_has_each_result_once() {
       hint: learn longer, allow uncovered items, or accept with --deny-all
     PREFLIGHT  FAIL      recorded connections that would be denied: 8, listed as uncovered: 8
       in deployment-web-egress
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
       hint: allow or accept what is listed as uncovered
     PREFLIGHT  FAIL      uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])
       in deployment-web-egress
@@ -218,7 +221,7 @@ fn the_summary_has_each_result_once() {
       in deployment-web-ingress
     PREFLIGHT  FAIL      uncovered: 1 (Unanswered web 9999/TCP [ugjtth2])
       in statefulset-db-ingress
-      hint: allow them with kubectl netenf allow -n shop --dir policies ID or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all
+      hint: allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all
     PREFLIGHT  FAIL      window 25h < 30h
       in deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress
       hint: record longer, or accept with --accept window

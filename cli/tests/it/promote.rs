@@ -68,31 +68,36 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     insta::assert_snapshot!(environment.run(PROTECT), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h >= 24h                                            pass
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                                  pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  window 25h >= 24h            pass
+    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0  pass
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  FAIL  (allow or accept what is listed as uncovered)
-    PREFLIGHT  deployment-web-egress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
+    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  DNS is allowed               pass
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: not promoted: 2 checks failed (deployment-web-egress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept-uncovered all")), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                                             FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                                  FAIL  (wait until no new rules appear, or accept with --accept quiet)
-    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)                 accepted
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                              FAIL  (record longer, or accept with --accept window)
+    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                   FAIL  (wait until no new rules appear, or accept with --accept quiet)
+    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
       - External api.example.com 443/TCP [ujr958z]
       - Unanswered db 9999/TCP [uv1v9c5]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  accepted
       - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
       - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
       - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
-    PREFLIGHT  deployment-web-egress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
+    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                pass
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: not promoted: 2 checks failed (deployment-web-egress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
@@ -100,19 +105,20 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --accept-uncovered all")), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                                             accepted
-    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                                  accepted
-    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)                 accepted
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                              accepted
+    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                   accepted
+    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
       - External api.example.com 443/TCP [ujr958z]
       - Unanswered db 9999/TCP [uv1v9c5]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  accepted
       - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
       - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
       - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
-    PREFLIGHT  deployment-web-egress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                               pass
+    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                pass
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (protect)
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     undo with kubectl netenf demote --to proposal deployment-web-egress -n shop --dir policies
     ");
 }
@@ -213,7 +219,7 @@ fn json_has_the_preflight() {
               "details": [],
               "hint": null,
               "item": "enforcer",
-              "message": "enforcer: unknown, because --cluster-state is not specified",
+              "message": "enforcer: the objects contain no network plugin known to enforce policies",
               "result": "warn"
             },
             {
@@ -227,6 +233,9 @@ fn json_has_the_preflight() {
         }
       ]
     }
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
+    note: each workload of monitoring has a policy in protect mode; repeat the command with --default-deny so that new ones are not open
     "#);
 }
 
@@ -237,13 +246,16 @@ fn a_dry_run_writes_nothing() {
     insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --all-checks --dry-run --dir policies"), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  statefulset-prometheus-egress  window 25h >= 24h                                            pass
-    PREFLIGHT  statefulset-prometheus-egress  new rules in the last 1h: 0                                  pass
-    PREFLIGHT  statefulset-prometheus-egress  uncovered: 0                                                 pass
-    PREFLIGHT  statefulset-prometheus-egress  recorded connections that would be denied: 0                 pass
-    PREFLIGHT  statefulset-prometheus-egress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  statefulset-prometheus-egress  DNS is allowed                                               pass
+    PREFLIGHT  statefulset-prometheus-egress  window 25h >= 24h                             pass
+    PREFLIGHT  statefulset-prometheus-egress  new rules in the last 1h: 0                   pass
+    PREFLIGHT  statefulset-prometheus-egress  uncovered: 0                                  pass
+    PREFLIGHT  statefulset-prometheus-egress  recorded connections that would be denied: 0  pass
+    PREFLIGHT  statefulset-prometheus-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  statefulset-prometheus-egress  DNS is allowed                                pass
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-prometheus-egress promoted (protect) (dry run)
+    ----- stderr -----
+    note: using the objects of state.yaml, as learn did
+    note: each workload of monitoring has a policy in protect mode; repeat the command with --default-deny so that new ones are not open
     ");
     assert_eq!(environment.files("policies"), before);
 }
@@ -275,8 +287,8 @@ fn time_without_a_recording_does_not_count() {
         lines.map(|line| line.to_owned() + "\n").collect::<String>()
     });
     insta::assert_snapshot!(outputs[0], @"
-    PREFLIGHT  deployment-web-egress  window 14s < 24h, not counting 23h without any flow          FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 1                                  FAIL  (wait until no new rules appear, or accept with --accept quiet)
+    PREFLIGHT  deployment-web-egress  window 14s < 24h, not counting 23h without any flow        FAIL  (record longer, or accept with --accept window)
+    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 1                                FAIL  (wait until no new rules appear, or accept with --accept quiet)
     window      14s (2026-09-01T08:00:00Z to 2026-09-02T08:00:07Z, 23h without any flow)
     ");
     assert!(outputs.iter().all(|one| *one == outputs[0]), "{outputs:#?}");
@@ -327,25 +339,28 @@ fn one_failed_preflight_prevents_all_changes() {
     insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --accept-uncovered all --dir policies"), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress   window 25h >= 24h                                            pass
-    PREFLIGHT  deployment-web-egress   new rules in the last 1h: 0                                  pass
-    PREFLIGHT  deployment-web-egress   uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)                 accepted
+    PREFLIGHT  deployment-web-egress   window 25h >= 24h                             pass
+    PREFLIGHT  deployment-web-egress   new rules in the last 1h: 0                   pass
+    PREFLIGHT  deployment-web-egress   uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
       - External api.example.com 443/TCP [ujr958z]
       - Unanswered db 9999/TCP [uv1v9c5]
     PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, listed as uncovered: 8  accepted
       - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
       - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
       - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
-    PREFLIGHT  deployment-web-egress   enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-egress   DNS is allowed                                               pass
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                            pass
-    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                                  pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)                          accepted
+    PREFLIGHT  deployment-web-egress   enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress   DNS is allowed                                pass
+    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
+    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                   pass
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)           accepted
       - Unanswered n2 8080/TCP [u986z0k]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0                 pass
-    PREFLIGHT  deployment-web-ingress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                         FAIL  (learn longer, allow uncovered items, or accept with --deny-all)
+    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
+    PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1        warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
+      - shop/deployment/cache has no pod, and was not seen in the window
+    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied          FAIL  (learn longer, allow uncovered items, or accept with --deny-all)
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: not promoted: 1 check failed (deployment-web-ingress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
@@ -353,15 +368,18 @@ fn one_failed_preflight_prevents_all_changes() {
     insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --all-checks --deny-all --accept-uncovered all --dir policies"), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                            pass
-    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                                  pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)                          accepted
+    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
+    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                   pass
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)           accepted
       - Unanswered n2 8080/TCP [u986z0k]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0                 pass
-    PREFLIGHT  deployment-web-ingress  enforcer: unknown, because --cluster-state is not specified  warn
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                         accepted
+    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
+    PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1        warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
+      - shop/deployment/cache has no pod, and was not seen in the window
+    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied          accepted
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-ingress promoted (protect)
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     undo with kubectl netenf demote --to proposal deployment-web-ingress -n shop --dir policies
     ");
 }
@@ -432,7 +450,7 @@ fn requires_a_workload_or_all() {
     exit 1
     ----- stderr -----
     error: "deployment/nope" not found in the folder
-    hint: list all objects with kubectl netenf get --dir policies -A
+    hint: list all objects with kubectl netenf get -A --dir policies
     "#);
     insta::assert_snapshot!(environment.run("promote deployment/web --accept window --dir policies"), @"
     exit 2
@@ -448,7 +466,7 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified]
+      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients]
 
       tip: a similar value exists: 'unverified'
 
@@ -502,7 +520,8 @@ fn selectors_must_match_the_present_pods() {
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
     PREFLIGHT  statefulset-web-egress  new rules in the last 1h: 1                     accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress -n shop --cluster-state shared.yaml --dir policies lists them; accept with --accept traffic)
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress --cluster-state shared.yaml -n shop --dir policies lists them; accept with --accept traffic)
+      - shop/worker -> shop/cache 6379/TCP 1x
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
     PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)

@@ -161,7 +161,7 @@ fn allow_names_the_id_at_the_other_end() {
     let allow = |id| environment.run(&format!("allow {id} -A --dir policies")).stderr;
     assert_eq!(
         advice(&allow(&client)).collect::<Vec<_>>(),
-        [format!("--dir policies {server} -n shop")]
+        [format!("{server} -n shop --dir policies")]
     );
     assert_eq!(advice(&allow(&server)).count(), 0);
 }

@@ -93,7 +93,7 @@ fn suggests_the_next_command_without_violations() {
     insta::assert_snapshot!(environment.run("violations --dir policies"), @"
     exit 0
     ----- stderr -----
-    no violations found, as there are no policies; kubectl netenf promote --dir policies WORKLOAD creates them
+    no violations found, as there are no policies; kubectl netenf promote WORKLOAD --dir policies creates them
     ");
     environment.run_ok("promote --all --dir policies");
     insta::assert_snapshot!(environment.run("violations --exit-code --dir policies"), @"

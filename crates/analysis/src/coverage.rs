@@ -5,11 +5,15 @@ use std::fmt;
 use std::sync::Arc;
 
 use netenf_api::{Backend, Direction, Gap};
+use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, GapKind, LogKind, Workload, without_cluster};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::gap::is_ongoing;
 use netenf_proposals::lifecycle::Resource;
+
+/// The most parts that a line names.
+const MAX_NAMED: usize = 5;
 
 /// A part of a workload's traffic that nobody watches. Its connections get no rule and no violation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,7 +30,9 @@ pub enum Unwatched {
 
 /// What is not watched of the workload and the direction of `object`.
 pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
-    let Some(target) = object.target_ref() else { return BTreeSet::new() };
+    let Some(target) = object.target_ref().filter(|_| !object.gaps().is_empty()) else {
+        return BTreeSet::new();
+    };
     let workload = Workload::new(object.key().namespace, target.workload_kind(), &*target.name);
     let mut found = BTreeSet::new();
     for gap in object.gaps().iter().filter(|gap| is_ongoing(gap)) {
@@ -48,6 +54,23 @@ pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
         }
     }
     found
+}
+
+/// A line about what is not watched of these objects; `None` if nothing is known to be missing.
+pub fn describe_unwatched<'a>(
+    index: &Index,
+    objects: impl IntoIterator<Item = &'a Resource>,
+) -> Option<String> {
+    let mut parts = BTreeSet::new();
+    for object in objects {
+        for part in unwatched(index, object) {
+            let key = object.key();
+            parts.insert(format!("{}/{} ({part})", key.namespace, key.name));
+        }
+    }
+    (!parts.is_empty()).then(|| {
+        format!("not watched, so connections may be missing: {}", list_some(parts, MAX_NAMED))
+    })
 }
 
 impl fmt::Display for Unwatched {

@@ -5,7 +5,9 @@ use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_policy::{Layer, Policy};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::{Advice, Subcommand};
 
 use crate::monitor::DeniedTraffic;
 use crate::reachability::Reachability;
@@ -30,10 +32,11 @@ mod unseen;
 mod window;
 mod workload;
 
+pub use crate::unchecked::Certainty;
 pub use blind_spots::{LiveSource, find_blind_spots};
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::{Certainty, DeclaredConnection, Host, control_plane_calls};
+pub use expected::{DeclaredConnection, Host, control_plane_calls};
 pub use outlook::Outlook;
 pub use recorded_time::RecordedTime;
 pub use recorded_workloads::RecordedWorkloads;
@@ -53,7 +56,7 @@ pub struct Check {
     /// The finding in one sentence.
     pub message: String,
     /// The next step for the user.
-    pub hint: Option<String>,
+    pub hint: Option<Advice>,
     /// The entries that are accepted, one per line.
     pub details: Vec<String>,
 }
@@ -90,8 +93,8 @@ pub struct PreflightInput<'a> {
     pub egress: Option<&'a Reachability>,
     /// The values of `--cluster-state`, which hints repeat.
     pub cluster_state: &'a [String],
-    /// The other flags that hints repeat, each quoted and after a space.
-    pub other_flags: &'a str,
+    /// The other flags that hints repeat.
+    pub other_flags: &'a [String],
     /// Whether an agent learned the traffic, so that hints do not ask for recordings.
     pub is_live: bool,
     /// The enforcer of the cluster, which a folder alone does not show.
@@ -169,7 +172,7 @@ fn network_policy(object: &Resource) -> Option<Policy> {
     (policy.tier.layer == Layer::Network).then_some(policy)
 }
 
-fn failure(name: CheckName, message: String, hint: impl Into<String>) -> Check {
+fn failure(name: CheckName, message: String, hint: impl Into<Advice>) -> Check {
     Check { hint: Some(hint.into()), ..item(name, CheckResult::Fail, message) }
 }
 
@@ -192,19 +195,23 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
     let (result, finding) = match enforcer_of(input.index, input.object, input.enforcer) {
         Enforcer::Present { name } => (CheckResult::Pass, name),
         Enforcer::Absent { why } => {
-            let fix = match input.object.backend() {
+            let fix: Advice = match input.object.backend() {
                 Backend::Kubernetes if !input.index.unenforced_nodes().is_empty() => {
-                    "run the plugin on all nodes or move the pods"
+                    "run the plugin on all nodes or move the pods".into()
                 }
                 Backend::Kubernetes if matches!(input.enforcer, Enforcer::Present { .. }) => {
-                    "change the rules in kubectl netenf review"
+                    advice!["change the rules in ", Subcommand::Review]
                 }
                 Backend::Kubernetes => {
-                    "run kubectl netenf install --enforce or install a network plugin that enforces policies"
+                    advice![
+                        "run ",
+                        Subcommand::Install.with(["--enforce"]),
+                        " or install a network plugin that enforces policies"
+                    ]
                 }
-                Backend::Istio => "add the pods to the mesh",
+                Backend::Istio => "add the pods to the mesh".into(),
             };
-            let hint = format!("{fix}, or accept with --accept enforcer");
+            let hint = advice![fix, ", or accept with --accept enforcer"];
             return failure(CheckName::Enforcer, format!("no enforcer: {why}"), hint);
         }
         Enforcer::Unknown if has_no_objects(input) => {

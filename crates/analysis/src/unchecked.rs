@@ -4,7 +4,16 @@ use netenf_learn::{AMBIENT_TUNNEL_PORT, Workload};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Peer, Protocol, Rule, Transport, TransportSet};
 
-use crate::preflight::Certainty;
+/// How certain it is that a declared connection is made.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Certainty {
+    /// Several workloads read the address, or it is only an offer, as an annotation for scraping is.
+    Possible,
+    /// A bare name, a role or a monitor suggests it.
+    Likely,
+    /// The client's own settings have the address, or an API demands it.
+    Certain,
+}
 
 /// Why a connection has no verdict.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -2,6 +2,9 @@
 
 use std::error::Error;
 
+use netenf_proposals::advice;
+use netenf_proposals::text::{Advice, Command, Subcommand};
+
 /// The longest message of a server that is shown. A proxy may answer with a whole web page.
 const MAX_MESSAGE: usize = 1000;
 
@@ -71,16 +74,16 @@ impl ClientError {
     }
 
     /// What the user can do about the error.
-    pub fn next_step(&self) -> String {
+    pub fn next_step(&self) -> Advice {
         match self {
             Self::NoCluster => "set KUBECONFIG, or add --kubeconfig FILE",
             Self::Config { next_step, .. }
             | Self::Login { next_step, .. }
             | Self::Agent { next_step, .. } => next_step,
-            Self::Refused { code, message, .. } => refusal_hint(*code, message),
+            Self::Refused { code, message, .. } => return refusal_hint(*code, message),
             Self::Unanswered { cause, .. } => connection_hint(cause),
         }
-        .to_owned()
+        .into()
     }
 
     pub(crate) fn config(problem: impl Into<String>, next_step: impl Into<String>) -> Self {
@@ -124,32 +127,29 @@ fn chain<'a>(error: &'a (dyn Error + 'static)) -> impl Iterator<Item = &'a (dyn 
     std::iter::successors(Some(error), |&error| error.source())
 }
 
-fn refusal_hint(code: u16, message: &str) -> &'static str {
+fn refusal_hint(code: u16, message: &str) -> Advice {
     let has = |words: &[&str]| words.iter().any(|word| message.contains(word));
     match code {
         401 => {
-            "your login is expired or not valid; log in again, and check it with kubectl auth whoami"
+            "your login is expired or not valid; log in again, and check it with kubectl auth whoami".into()
         }
         403 if has(&["cannot impersonate"]) => {
-            "run without --as, or ask for the right to impersonate"
+            "run without --as, or ask for the right to impersonate".into()
         }
         403 if has(&["\"pods/portforward\"", "\"leases\""]) => {
             "ask for the chart's Role network-enforcer-flow-reader in the agent's namespace; \
-             if that is another namespace, add --agent-namespace NAMESPACE"
+             if that is another namespace, add --agent-namespace NAMESPACE".into()
         }
         403 => {
-            "check -n, or ask for one of the chart's ClusterRoles: network-enforcer-viewer to read, \
-             network-enforcer-reviewer to edit, network-enforcer-promoter to enforce; \
-             kubectl netenf status shows your rights"
+            advice!["check -n, or ask for one of the chart's ClusterRoles: network-enforcer-viewer to read, network-enforcer-reviewer to edit, network-enforcer-promoter to enforce; ", Subcommand::Status, " shows your rights"]
         }
         404 if has(&["page not found", "could not find the requested resource"]) => {
-            "the CRDs of netenf are not installed; check kubectl config current-context, \
-             or run kubectl netenf install"
+            advice!["the CRDs of netenf are not installed; check kubectl config current-context, or run ", Subcommand::Install]
         }
-        404 => "check the name and the namespace with kubectl netenf get -A",
-        409 => "the object was changed meanwhile; run the command again",
-        429 | 500.. => "try again, and check the API server with kubectl get --raw /readyz",
-        _ => "correct what the message names, and run the command again",
+        404 => advice!["check the name and the namespace with ", Command::from(Subcommand::Get).in_all_namespaces()],
+        409 => "the object was changed meanwhile; run the command again".into(),
+        429 | 500.. => "try again, and check the API server with kubectl get --raw /readyz".into(),
+        _ => "correct what the message names, and run the command again".into(),
     }
 }
 

@@ -17,6 +17,12 @@ pub struct Finding {
     /// only the message does.
     #[serde(skip)]
     pub item: String,
+    /// Whether it is about a port that no declared client calls.
+    #[serde(skip)]
+    pub lacks_client: bool,
+    /// The end of the message, if it has an item.
+    #[serde(skip)]
+    pub next_step: Option<String>,
 }
 
 /// The kinds of findings, the most severe first.
@@ -61,19 +67,24 @@ pub enum FindingKind {
 impl Finding {
     /// A finding about `subject`.
     pub fn new(kind: FindingKind, subject: impl fmt::Display, message: impl Into<String>) -> Self {
-        Self { kind, subject: subject.to_string(), message: message.into(), item: String::new() }
+        Self {
+            kind,
+            subject: subject.to_string(),
+            message: message.into(),
+            item: String::new(),
+            lacks_client: false,
+            next_step: None,
+        }
     }
 
-    pub(crate) fn about(self, item: impl Into<String>) -> Self {
-        Self { item: item.into(), ..self }
+    pub(crate) fn about(self, item: impl Into<String>, next_step: &str) -> Self {
+        let message = format!("{}; {next_step}", self.message);
+        Self { message, item: item.into(), next_step: Some(next_step.to_owned()), ..self }
     }
 
     /// The text that it shares with its repeats.
     pub fn common_text(&self) -> &str {
-        match self.message.rsplit_once("; ") {
-            Some((_, next_step)) if !self.item.is_empty() => next_step,
-            Some(_) | None => &self.message,
-        }
+        self.next_step.as_deref().unwrap_or(&self.message)
     }
 }
 

@@ -128,18 +128,7 @@ pub(crate) fn gaps_of_missing(
 
 // === impl GapKind ===
 
-impl<'a> GapKind<'a> {
-    /// Reads the reason of a stored gap.
-    pub fn of(reason: &'a str) -> Self {
-        match reason.split_once(": ") {
-            Some(("Interrupted", _)) => Self::Interrupted,
-            Some(("Incomplete", omission)) => Self::Incomplete(omission),
-            Some(("Silent", _)) => Self::Silent,
-            Some(("Unreported", _)) => Self::Unreported,
-            Some(_) | None => Self::Reported,
-        }
-    }
-
+impl GapKind<'_> {
     /// Whether it shows that this kind of log was learned.
     pub fn is_of_log(self, log: LogKind) -> bool {
         log.omissions().map(Self::Incomplete) == Some(self)

@@ -52,6 +52,7 @@ mod renumbering;
 mod reporting;
 mod resolve;
 mod shared_vec;
+mod stored_text;
 #[cfg(test)]
 mod test_observation;
 pub mod time;
@@ -80,4 +81,5 @@ pub use proposal_builder::{
 };
 pub use resolve::hidden_client::is_node_or_router;
 pub use resolve::is_own_node_address;
+pub use stored_text::Note;
 pub use time::Timestamp;

@@ -19,7 +19,7 @@ pub const AMBIENT_TUNNEL_NOTE: &str = "Istio ambient: the connection arrives thr
      limit ports with an AuthorizationPolicy";
 
 /// The note on calls from the mesh to a server for which no policy of the mesh is enforced.
-pub const SERVER_OUTSIDE_NOTE: &str = "no mesh identity: this server is outside the mesh";
+pub(crate) const SERVER_OUTSIDE_NOTE: &str = "no mesh identity: this server is outside the mesh";
 
 /// The label that Linkerd adds to pods with its proxy: the namespace of the control plane.
 pub const LINKERD_LABEL: &str = "linkerd.io/control-plane-ns";
@@ -104,15 +104,6 @@ impl Tunnel {
                 "Linkerd: the connection can arrive on the proxy's port 4143, which leads to every port of the pod; \
                  limit ports with a Server"
             }
-        }
-    }
-
-    /// The tunnel that a stored note is about, also in the words of another version.
-    pub fn of_note(note: &str) -> Option<Self> {
-        match note.split_once(':')?.0 {
-            "Istio ambient" => Some(Self::Ambient),
-            "Linkerd" => Some(Self::Linkerd),
-            _ => None,
         }
     }
 }

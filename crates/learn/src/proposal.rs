@@ -209,7 +209,7 @@ pub struct Peer {
 
 /// The notes of a node and of the pod's own node that no address matches. They are stored, so they
 /// must not change.
-pub const UNMATCHED_NOTES: [&str; 2] = [
+pub(crate) const UNMATCHED_NOTES: [&str; 2] = [
     "Cilium matches no node by address",
     "the address belongs to the pod's own node, which Cilium does not match by address",
 ];

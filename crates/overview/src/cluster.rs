@@ -14,7 +14,7 @@ use netenf_api::Backend;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
-use netenf_policy::{Endpoint, Engine, PodEndpoint, PodSet, Policy, Selector};
+use netenf_policy::{Endpoint, PodEndpoint, PodSet, Policy, Selector};
 use netenf_proposals::lifecycle::Resource;
 
 use crate::input::Input;
@@ -83,10 +83,6 @@ impl<'a> Cluster<'a> {
             by_label,
             selections,
         }
-    }
-
-    pub(crate) fn engine(&self) -> &Engine {
-        self.monitor.engine()
     }
 
     pub(crate) fn position(&self, workload: &Workload) -> Option<usize> {

@@ -1,10 +1,8 @@
 //! The commands that an overview suggests.
 
-use netenf_proposals::text::shell_word;
+use netenf_proposals::text::{Place, Subcommand};
 
-/// `kubectl netenf` with these arguments, quoted so that a shell takes names as text.
-pub(crate) fn command(words: &[&str], flags: &[&[String]]) -> String {
-    let flags = flags.iter().flat_map(|flags| flags.iter().map(String::as_str));
-    let words: Vec<String> = words.iter().copied().chain(flags).map(shell_word).collect();
-    format!("kubectl netenf {}", words.join(" "))
+/// The verb with these arguments, quoted so that a shell takes names as text.
+pub(crate) fn command(verb: Subcommand, words: &[&str], flags: &[&[String]]) -> String {
+    verb.with(words).with(flags.concat()).line(&Place::default())
 }

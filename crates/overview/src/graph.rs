@@ -117,7 +117,7 @@ fn node(
     let (member, status) = (&cluster.members[position], &statuses[position]);
     let pods = member.pods.iter().filter(|_| !member.is_host_network);
     let selecting = pods.flat_map(|pod| {
-        Direction::BOTH.into_iter().flat_map(|side| cluster.engine().selecting(side, &pod.rules))
+        Direction::BOTH.into_iter().flat_map(|side| cluster.reach.policies_of(side, pod))
     });
     let policies: BTreeSet<(PolicyObject, bool)> =
         selecting.map(|policy| (policy.object.whole(), policy.is_staged)).collect();

@@ -8,6 +8,7 @@ use netenf_objects::Enforcer;
 use netenf_policy::{Direction, Policy, PolicyObject};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::render;
+use netenf_proposals::text::Subcommand;
 
 use crate::cluster::{Cluster, Member};
 use crate::command::command;
@@ -80,7 +81,8 @@ pub(crate) fn namespaces(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<Name
 pub(crate) fn explain_command(cluster: &Cluster<'_>, member: &Member<'_>) -> String {
     let (input, workload) = (cluster.input, member.short_name());
     command(
-        &["explain", &workload, "-n", &member.id.namespace],
+        Subcommand::Explain,
+        &[&workload, "-n", &member.id.namespace],
         &[&input.store_flags, &input.object_flags(None)],
     )
 }
@@ -123,46 +125,49 @@ fn next_step(
         resource.direction() == Some(render::direction(direction)) && !resource.is_ignored()
     });
     let resource: Option<&&Resource> = resources.max_by_key(|resource| resource.mode().is_some());
-    let stored = |verb: &str, more: &[&str]| {
-        let words = [&[verb, &workload, "-n", namespace, "--direction", side], more].concat();
+    let stored = |verb, more: &[&str]| {
+        let words = [&[&workload, "-n", namespace, "--direction", side], more].concat();
         // Without the objects, the preflight of protect mode would leave out some of its checks.
         let state = if more.contains(&"--protect") {
             input.object_flags(Some("--cluster-state"))
         } else {
             Vec::new()
         };
-        command(&words, &[&input.store_flags, &state])
+        command(verb, &words, &[&input.store_flags, &state])
     };
     let is_selected = || {
-        cluster
-            .engine()
-            .selecting(direction, &member.pods[0].rules)
-            .any(|policy| policy.tier.isolates())
+        cluster.reach.policies_of(direction, &member.pods[0]).any(|policy| policy.tier.isolates())
     };
     let (rank, reason, command) = match resource.map(|found| (found.mode(), found)) {
         Some((_, policy)) if policy.suspension().is_some() => {
-            (0, format!("{side} is suspended"), stored("promote", &["--resume"]))
+            (0, format!("{side} is suspended"), stored(Subcommand::Promote, &["--resume"]))
         }
         Some((Some(Mode::Monitor), policy)) => match policy.violations().len() {
             0 => (
                 0,
                 format!("{side} is monitored without violations"),
-                stored("promote", &["--protect"]),
+                stored(Subcommand::Promote, &["--protect"]),
             ),
-            count => {
-                (2, format!("{side} has {}", pluralize(count, "violation")), stored("diff", &[]))
-            }
+            count => (
+                2,
+                format!("{side} has {}", pluralize(count, "violation")),
+                stored(Subcommand::Diff, &[]),
+            ),
         },
         Some((None, proposal)) => {
             match proposal.uncovered().iter().filter(|item| !item.accepted).count() {
                 0 => (
                     1,
                     format!("{side} has a proposal that covers its traffic"),
-                    stored("promote", &[]),
+                    stored(Subcommand::Promote, &[]),
                 ),
                 count => {
                     let items = pluralize(count, "uncovered item");
-                    (3, format!("{side} has a proposal with {items}"), stored("diff", &[]))
+                    (
+                        3,
+                        format!("{side} has a proposal with {items}"),
+                        stored(Subcommand::Diff, &[]),
+                    )
                 }
             }
         }
@@ -188,7 +193,7 @@ fn next_step(
             if has_files || namespace.starts_with("kube-") {
                 flags.extend(["--namespaces", namespace].map(str::to_owned));
             }
-            let command = command(&["derive", "-n", namespace], &[&flags]);
+            let command = command(Subcommand::Derive, &["-n", namespace], &[&flags]);
             (WITHOUT_PROPOSAL, format!("{side} has no policy"), command)
         }
     };

@@ -19,5 +19,6 @@ pub mod merge;
 pub mod native_policy;
 mod policy_body;
 pub mod render;
+pub mod suggestion;
 pub mod text;
 pub mod waiting_counts;

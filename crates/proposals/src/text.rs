@@ -9,12 +9,13 @@ mod peer_names;
 mod transports;
 mod unexpected_denials;
 
+pub use crate::suggestion::{Advice, Command, Namespaces, Place, Subcommand, shell_word};
 pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
 pub use next_step::NextStep;
 pub use peer_names::{PeerNames, port_text};
 pub use transports::transports_text;
-pub use unexpected_denials::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
+pub use unexpected_denials::{describe_unexpected_denials, unexpected_denial_hint};
 
 /// A workload as `KIND/NAME`, such as `deployment/web`.
 pub fn workload(target: &TargetRef) -> String {
@@ -52,16 +53,6 @@ pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> S
         (Some(first), Some(last)) => format!("{first}-{last}/{protocol}"),
         (Some(port), None) => format!("{port}/{protocol}"),
         (None, _) => protocol.to_string(),
-    }
-}
-
-/// `word` as one argument of a command, quoted if a shell would not take it as text.
-pub fn shell_word(word: &str) -> String {
-    let is_plain = |letter: char| letter.is_ascii_alphanumeric() || "-_./:=@,+".contains(letter);
-    if !word.is_empty() && word.chars().all(is_plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
     }
 }
 

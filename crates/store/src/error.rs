@@ -3,6 +3,7 @@
 use std::io;
 
 use netenf_proposals::lifecycle::ResourceKey;
+use netenf_proposals::text::Advice;
 
 use crate::diagnostic::Diagnostic;
 
@@ -69,7 +70,7 @@ pub enum StoreError {
         /// The operation and the cause.
         message: String,
         /// What the user can do about it.
-        next_step: String,
+        next_step: Advice,
     },
     /// A write to a cluster failed after others of its batch were made.
     #[error("{cause}; already changed: {}", written.join(", "))]
@@ -180,7 +181,7 @@ pub enum StoreError {
 
 impl StoreError {
     /// What the user can do about the error.
-    pub fn next_step(&self) -> String {
+    pub fn next_step(&self) -> Advice {
         let step = match self {
             Self::NoFolder { .. } => {
                 "check --dir and NETENF_DIR; `learn --dir` creates a new folder"
@@ -192,7 +193,7 @@ impl StoreError {
             Self::NotRestored { .. } => {
                 "check `git status` for changed files, then run the command again"
             }
-            Self::Cluster { next_step, .. } => next_step,
+            Self::Cluster { next_step, .. } => return next_step.clone(),
             Self::Partial { cause, .. } => return cause.next_step(),
             Self::Changed { .. } => "check the change, then run the command again",
             Self::Exists { .. } => "see it with `get`; delete or demote it first",
@@ -201,7 +202,7 @@ impl StoreError {
             }
             Self::Link { .. } => "replace the link with its target, or remove the link",
             Self::Duplicate { .. } => "delete one of the two",
-            Self::UnreadableObject(diagnostic) => return diagnostic.next_step.clone(),
+            Self::UnreadableObject(diagnostic) => return diagnostic.next_step.as_str().into(),
             Self::UnknownFields { .. } => "remove those fields, or use a newer netenf",
             Self::InvalidName { .. } => "use lower-case letters, digits and hyphens",
             Self::TooLarge { .. } => {
@@ -212,7 +213,7 @@ impl StoreError {
                 "this is a defect of netenf; please report it"
             }
         };
-        step.to_owned()
+        step.into()
     }
 }
 

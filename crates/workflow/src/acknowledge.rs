@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use netenf_analysis::suggestion::similar_names;
 use netenf_analysis::violation_list::{ListedViolation, ViolationFilter, stored_violations};
 use netenf_api::WorkloadNetworkPolicy;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Acknowledgement, ResourceKey, Stored, Verb, is_id_match};
+use netenf_proposals::text::Subcommand;
 
 use crate::identifier;
 use crate::message::{Level, RequestError, UserMessage};
@@ -38,8 +40,11 @@ pub fn acknowledge(
         by_policy.entry(entry.policy.object.key()).or_default().push(entry);
     }
     if by_policy.is_empty() && request.ids.is_none() {
-        let text =
-            "nothing to change; kubectl netenf violations --acknowledged lists all violations";
+        let text = advice![
+            "nothing to change; ",
+            Subcommand::Violations.with(["--acknowledged"]),
+            " lists all violations"
+        ];
         plan.warnings.push(Level::Info.message(text));
     }
     for entries in by_policy.values() {
@@ -48,8 +53,7 @@ pub fn acknowledge(
     let ids: Vec<&str> =
         plan.results.iter().filter_map(|result| result.violation.as_deref()).collect();
     if !ids.is_empty() && request.reason.is_some() && !store.is_dry_run() {
-        let text =
-            format!("undo with kubectl netenf ack {} --undo{}", ids.join(" "), store.flags());
+        let text = advice!["undo with ", Subcommand::Ack.with(ids).with(["--undo"])];
         plan.follow_ups.push(Level::Info.message(text));
     }
     plan.follow_ups.extend(errors.into_iter().map(UserMessage::from));
@@ -110,8 +114,8 @@ fn find<'e, 'a>(
 fn not_found(entries: &[ListedViolation<'_>], id: &str) -> RequestError {
     let similar = similar_names(id, entries.iter().map(|entry| entry.violation.id.as_str()));
     let hint = match similar.as_slice() {
-        [] => "kubectl netenf violations --acknowledged lists the ids".to_owned(),
-        similar => format!("did you mean {}?", similar.join(" or ")),
+        [] => advice![Subcommand::Violations.with(["--acknowledged"]), " lists the ids"],
+        similar => format!("did you mean {}?", similar.join(" or ")).into(),
     };
     RequestError::new(format!("no violation has the id {id:?}"), hint)
 }
@@ -169,7 +173,7 @@ fn change_violation(
         (None, Some(_)) => Ok(lifecycle::unacknowledge(policy, id)?),
         (None, None) => Err(RequestError::new(
             format!("{id} is not acknowledged"),
-            "kubectl netenf violations --acknowledged lists those that are",
+            advice![Subcommand::Violations.with(["--acknowledged"]), " lists those that are"],
         )),
     }
 }

@@ -11,16 +11,18 @@ use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
     self, AllowScope, Refusal, Resource, ServerBehindPort, Stored, Verb, is_id_match,
 };
-use netenf_proposals::render;
-use netenf_proposals::text::{NextStep, UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
+use netenf_proposals::text::{
+    NextStep, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
+};
+use netenf_proposals::{advice, render};
 
 use crate::decide::record_cleared_entries;
+use crate::hops;
 use crate::identifier;
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
-mod hops;
 mod other_end;
 
 /// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
@@ -95,7 +97,7 @@ pub fn allow<S: StoreView>(
             && object.has_same_spec(&allowed.object)
         {
             let message = format!("the same rule again would not help, because {denial}");
-            return Err(RequestError::new(message, UNEXPECTED_DENIAL_HINT).into());
+            return Err(RequestError::new(message, unexpected_denial_hint()).into());
         }
         for warning in &allowed.warnings {
             if *warning == lifecycle::Warning::Node && is_matched_by_address(store, object, id)? {
@@ -120,7 +122,8 @@ pub fn allow<S: StoreView>(
     for (stored, _, ids) in &changed {
         for id in ids {
             let step = other_end::next_step(&stored.object, id, objects.clone());
-            plan.warnings.extend(step.map(|text| Level::Warning.message(format!("{id}: {text}"))));
+            plan.warnings
+                .extend(step.map(|text| Level::Warning.message(advice![format!("{id}: "), text])));
         }
     }
     for (stored, object, ids) in changed {
@@ -160,8 +163,8 @@ fn with_next_step(refusal: Refusal, object: &Resource, id: &str, by: AllowBy<'_>
     let mut items = object.uncovered().iter().filter(|item| is_id_match(&item.id, id));
     let (Some(item), None) = (items.next(), items.next()) else { return refusal.into() };
     let step = NextStep::of(object, item);
-    let is_other = by == AllowBy::Narrowest && step.command != format!("allow {}", item.id);
-    if is_other { RequestError::new(refusal.to_string(), step.to_string()) } else { refusal.into() }
+    let is_other = by == AllowBy::Narrowest && step.command != Subcommand::Allow.with([&item.id]);
+    if is_other { RequestError::new(refusal.to_string(), step) } else { refusal.into() }
 }
 
 /// Finds the object that contains this ID, which may be a unique prefix.
@@ -180,7 +183,7 @@ fn find_object<'a>(
         [] => Err(identifier::explain_missing(store, id).unwrap_or_else(|| {
             RequestError::new(
                 format!("no uncovered item or violation has the id {id:?}"),
-                "kubectl netenf diff and kubectl netenf violations show the ids",
+                advice![Subcommand::Diff, " and ", Subcommand::Violations, " show the ids"],
             )
         })),
         several => {

@@ -1,8 +1,9 @@
 //! Keeps protect mode that has a time limit.
 
 use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Resource, Stored, Verb};
-use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
+use netenf_proposals::text::{Subcommand, describe_unexpected_denials, unexpected_denial_hint};
 
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
@@ -17,13 +18,18 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
     if let Some(denials) = describe_unexpected_denials(unconfirmed.flat_map(Resource::violations)) {
         return Err(RequestError::new(
             format!("nothing is confirmed, because {denials}"),
-            UNEXPECTED_DENIAL_HINT,
+            unexpected_denial_hint(),
         ));
     }
     if selected.iter().all(|stored| stored.object.mode() != Some(Mode::Protect)) {
         return Err(RequestError::new(
             "no selected policy is in protect mode; its time limit may have passed",
-            "check kubectl netenf violations, then run kubectl netenf promote --protect",
+            advice![
+                "check ",
+                Subcommand::Violations,
+                ", then run ",
+                Subcommand::Promote.with(["--protect"])
+            ],
         ));
     }
     let mut plan = Plan::default();

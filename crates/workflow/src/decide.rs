@@ -2,7 +2,9 @@
 
 use netenf_proposals::lifecycle::{Resource, Stored, Verb};
 
+use crate::hops;
 use crate::identifier;
+use crate::message::Level;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
@@ -12,7 +14,10 @@ pub fn decide<S: StoreView>(
     reviewed: Vec<(&Stored, Resource, String)>,
 ) -> Result<Plan, S::Error> {
     let mut plan = Plan::default();
-    for (stored, object, summary) in reviewed {
+    for (stored, mut object, summary) in reviewed {
+        for line in hops::complete(store, &stored.object, &mut object)?.unwrap_or_default() {
+            plan.warnings.push(Level::Info.message(format!("{} {line}", object.key())));
+        }
         plan.add_result(object.key(), "reviewed");
         if object != stored.object {
             record_cleared_entries(store, &stored.object, &object, &mut plan)?;

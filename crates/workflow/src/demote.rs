@@ -7,11 +7,12 @@ use netenf_analysis::connection::bypass;
 use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
 use netenf_api::{Mode, UncoveredReason};
 use netenf_objects::Index;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
     self, Demoted, DemotionTarget, Resource, ResourceKey, Stored, Verb,
 };
 use netenf_proposals::merge::merge_leftover_proposal;
-use netenf_proposals::text::{describe_unexpected_denials, pluralize};
+use netenf_proposals::text::{Command, Subcommand, describe_unexpected_denials, pluralize};
 
 use crate::allow::peer_selector;
 use crate::message::{Level, RequestError, UserMessage};
@@ -32,7 +33,7 @@ pub fn demote<S: StoreView>(
         demote_policy(store, stored, target, &mut plan, &mut undo)?;
     }
     if plan.operations.is_empty() {
-        let hint = "kubectl netenf get lists proposals and policies";
+        let hint = advice![Subcommand::Get, " lists proposals and policies"];
         return Err(
             RequestError::new("no policy is selected; proposals cannot be demoted", hint).into()
         );
@@ -113,11 +114,13 @@ fn demote_policy<S: StoreView>(
 }
 
 /// The command that leads back to the mode of `policy`.
-fn promotion(policy: &Resource) -> &'static str {
+fn promotion(policy: &Resource) -> Command {
     match policy.mode() {
-        Some(Mode::Protect) if !lifecycle::has_rules(policy) => "promote --protect --deny-all",
-        Some(Mode::Protect) => "promote --protect",
-        Some(Mode::Monitor) | None => "promote",
+        Some(Mode::Protect) if !lifecycle::has_rules(policy) => {
+            Subcommand::Promote.with(["--protect", "--deny-all"])
+        }
+        Some(Mode::Protect) => Subcommand::Promote.with(["--protect"]),
+        Some(Mode::Monitor) | None => Subcommand::Promote.into(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use netenf_objects::Diagnostic;
 use netenf_proposals::lifecycle::{self, Refusal, Resource, ResourceKey};
-use netenf_proposals::text::{escaped, pluralize};
+use netenf_proposals::text::{Advice, Command, Place, escaped, pluralize};
 
 /// The most diagnostics that are shown; the others are counted.
 const MAX_DIAGNOSTICS: usize = 10;
@@ -15,8 +15,8 @@ const MAX_DIAGNOSTICS: usize = 10;
 pub struct UserMessage {
     /// How serious it is.
     pub level: Level,
-    text: String,
-    hints: Vec<String>,
+    text: Advice,
+    hints: Vec<Advice>,
 }
 
 /// How serious a message is.
@@ -39,19 +39,24 @@ pub struct RequestError {
     /// The object and the cause.
     pub message: String,
     /// The next step.
-    pub hint: String,
+    pub hint: Advice,
 }
 
-/// The commands that apply `verb` to these objects, one for each namespace.
-pub fn commands_for(verb: &str, keys: &[ResourceKey]) -> Vec<String> {
+/// The commands that apply `command` to these objects, one for each namespace.
+pub(crate) fn commands_for(command: &Command, keys: &[ResourceKey]) -> Vec<Command> {
     let mut names: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for key in keys {
         names.entry(&key.namespace).or_default().push(&key.name);
     }
-    let command = |(namespace, names): (&str, Vec<&str>)| {
-        format!("kubectl netenf {verb} {} -n {namespace}", names.join(" "))
-    };
-    names.into_iter().map(command).collect()
+    names
+        .into_iter()
+        .map(|(namespace, names)| command.clone().with(names).in_namespace(namespace))
+        .collect()
+}
+
+/// Applies `command` to one object.
+pub fn command_for(command: impl Into<Command>, key: &ResourceKey) -> Command {
+    command.into().with([&key.name]).in_namespace(&key.namespace)
 }
 
 /// Warnings about the fields of `object` that API servers with strict validation refuse.
@@ -62,7 +67,7 @@ pub fn field_warnings(object: &Resource) -> impl Iterator<Item = UserMessage> {
 
 impl Level {
     /// A message of this level.
-    pub fn message(self, text: impl Into<String>) -> UserMessage {
+    pub fn message(self, text: impl Into<Advice>) -> UserMessage {
         UserMessage { level: self, text: text.into(), hints: Vec::new() }
     }
 }
@@ -81,22 +86,32 @@ impl UserMessage {
 
     /// Adds a hint: what the user can do next.
     #[must_use]
-    pub fn with_hint(mut self, hint: impl Into<String>) -> Self {
+    pub fn with_hint(mut self, hint: impl Into<Advice>) -> Self {
         self.hints.push(hint.into());
         self
     }
-}
 
-impl fmt::Display for UserMessage {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+    /// The message, with commands that work at `place`.
+    pub fn text(&self, place: &Place) -> String {
         let prefix = match self.level {
             Level::Info => "",
             Level::Note => "note: ",
             Level::Warning => "warning: ",
             Level::Error => "error: ",
         };
-        write!(formatter, "{prefix}{}", escaped(&self.text))?;
-        self.hints.iter().try_for_each(|hint| write!(formatter, "\nhint: {}", escaped(hint)))
+        let hints = self.hints.iter().map(|hint| format!("\nhint: {}", hint.text(place)));
+        escaped(
+            &[prefix.to_owned(), self.text.text(place)]
+                .into_iter()
+                .chain(hints)
+                .collect::<String>(),
+        )
+    }
+}
+
+impl fmt::Display for UserMessage {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.text(&Place::default()))
     }
 }
 
@@ -107,7 +122,7 @@ impl From<RequestError> for UserMessage {
 }
 
 impl RequestError {
-    pub(crate) fn new(message: impl Into<String>, hint: impl Into<String>) -> Self {
+    pub(crate) fn new(message: impl Into<String>, hint: impl Into<Advice>) -> Self {
         Self { message: message.into(), hint: hint.into() }
     }
 }

@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::preflight::{Check, CheckResult};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
     Change, NewRevision, Resource, ResourceKey, Stored, Verb, delivered_by,
 };
-use netenf_proposals::text::pluralize;
+use netenf_proposals::text::{Advice, Command, Subcommand, pluralize};
 
-use crate::message::{Level, UserMessage, commands_for};
+use crate::message::{Level, UserMessage, command_for, commands_for};
 use crate::store_view::StoreView;
 
 /// What a verb changes, and what it reports. The fields are in the order in which the command
@@ -45,7 +46,7 @@ pub struct ObjectResult {
 }
 
 /// For each verb that undoes a part of a plan, the objects to run it on.
-pub(crate) type UndoCommands = BTreeMap<&'static str, Vec<ResourceKey>>;
+pub(crate) type UndoCommands = BTreeMap<Command, Vec<ResourceKey>>;
 
 impl Plan {
     /// The objects that are written.
@@ -129,7 +130,7 @@ impl Plan {
     pub(crate) fn add_undo(&mut self, store: &impl StoreView, undo: &UndoCommands) {
         if !store.is_dry_run() {
             let commands = undo.iter().flat_map(|(verb, keys)| commands_for(verb, keys));
-            let texts = commands.map(|command| format!("undo with {command}{}", store.flags()));
+            let texts = commands.map(|command| advice!["undo with ", command]);
             self.follow_ups.extend(texts.map(|text| Level::Info.message(text)));
         }
     }
@@ -139,18 +140,20 @@ impl Plan {
 fn warn_of_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
     let tool = delivered_by(before.metadata()).filter(|_| !before.has_same_spec(after))?;
     let key = before.key();
-    let command = |verb| commands_for(verb, std::slice::from_ref(&key)).concat();
-    let change = match after.mode() {
-        _ if before.kind() != after.kind() => "remove its manifest".to_owned(),
-        Some(mode) if before.body() == after.body() => format!("set spec.mode to {mode}"),
-        Some(_) => format!("copy the spec from {}", command("export --form wnp")),
-        None => format!("copy the spec from {}", command("get -o yaml")),
+    let command = |command: Command| command_for(command, &key);
+    let change: Advice = match after.mode() {
+        _ if before.kind() != after.kind() => "remove its manifest".into(),
+        Some(mode) if before.body() == after.body() => format!("set spec.mode to {mode}").into(),
+        Some(_) => {
+            advice!["copy the spec from ", command(Subcommand::Export.with(["--form", "wnp"]))]
+        }
+        None => advice!["copy the spec from ", command(Subcommand::Get.with(["-o", "yaml"]))],
     };
     let warning = Level::Warning
         .message(format!("{tool} manages the {key}, and its next sync undoes this"))
-        .with_hint(format!("in Git, {change}"));
+        .with_hint(advice!["in Git, ", change]);
     Some(if after.mode() < before.mode() {
-        warning.with_hint(format!("until then: {}", command("demote --suspend")))
+        warning.with_hint(advice!["until then: ", command(Subcommand::Demote.with(["--suspend"]))])
     } else {
         warning
     })

@@ -13,11 +13,11 @@ use netenf_analysis::root_policy::find_reach;
 use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_learn::ClusterLookup as _;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
 };
-use netenf_proposals::text::pluralize;
-use netenf_proposals::text::shell_word;
+use netenf_proposals::text::{Advice, Subcommand, pluralize};
 
 use crate::default_deny;
 use crate::message::{Level, RequestError, UserMessage, field_warnings};
@@ -79,14 +79,17 @@ pub fn promote<S: StoreView>(
     request.check_ids(selected)?;
     let mut plan = Plan::default();
     if selected.is_empty() {
-        plan.notes.push(
-            Level::Info.message("nothing to promote; kubectl netenf learn creates proposals"),
-        );
+        plan.notes.push(Level::Info.message(advice![
+            "nothing to promote; ",
+            Subcommand::Learn,
+            " creates proposals"
+        ]));
     }
     let (mut promotions, mut refusals) = (Vec::new(), Vec::new());
     for stored in selected {
         if let Some(note) = request.reason_to_skip(&stored.object) {
-            plan.notes.push(Level::Info.message(format!("{} {note}", stored.object.key())));
+            plan.notes
+                .push(Level::Info.message(advice![format!("{} ", stored.object.key()), note]));
             continue;
         }
         match request.promotion(store, stored) {
@@ -132,30 +135,34 @@ impl PromoteRequest {
         let Some(id) = self.accept_uncovered.iter().find(|id| !exists(id)) else { return Ok(()) };
         Err(RequestError::new(
             format!("the selected policies have no uncovered item with the id {id:?}"),
-            "kubectl netenf diff shows the ids",
+            advice![Subcommand::Diff, " shows the ids"],
         ))
     }
 
     /// A note if the object is ignored, is in the requested mode already, or protects.
-    fn reason_to_skip(&self, object: &Resource) -> Option<&'static str> {
+    fn reason_to_skip(&self, object: &Resource) -> Option<Advice> {
         if object.is_ignored() && !self.is_by_name {
-            return Some("is ignored; name it to promote it");
+            return Some("is ignored; name it to promote it".into());
         }
         if default_deny::is_default_deny(object) {
-            return Some("is the default-deny, which --default-deny updates");
+            return Some("is the default-deny, which --default-deny updates".into());
         }
         match (object.mode()?, self.mode) {
             (Mode::Monitor, Mode::Monitor) => {
-                Some("is already in monitor mode; --protect makes it deny connections")
+                Some("is already in monitor mode; --protect makes it deny connections".into())
             }
             (Mode::Protect, Mode::Protect) if self.rechecks => None,
-            (Mode::Protect, _) if object.suspension().is_some() => {
-                Some("is suspended; kubectl netenf promote --resume enforces it again")
-            }
-            (Mode::Protect, Mode::Protect) => Some("is already in protect mode"),
-            (Mode::Protect, Mode::Monitor) => {
-                Some("is already in protect mode; kubectl netenf demote returns it to monitor mode")
-            }
+            (Mode::Protect, _) if object.suspension().is_some() => Some(advice![
+                "is suspended; ",
+                Subcommand::Promote.with(["--resume"]),
+                " enforces it again"
+            ]),
+            (Mode::Protect, Mode::Protect) => Some("is already in protect mode".into()),
+            (Mode::Protect, Mode::Monitor) => Some(advice![
+                "is already in protect mode; ",
+                Subcommand::Demote,
+                " returns it to monitor mode"
+            ]),
             (Mode::Monitor, Mode::Protect) => None,
         }
     }
@@ -215,7 +222,7 @@ impl PromoteRequest {
                 DenyAll::Refuse => CheckResult::Fail,
             },
             message: "no rules: everything would be denied".to_owned(),
-            hint: Some("learn longer, allow uncovered items, or accept with --deny-all".to_owned()),
+            hint: Some("learn longer, allow uncovered items, or accept with --deny-all".into()),
             details: Vec::new(),
         }
     }
@@ -265,8 +272,6 @@ impl PromoteRequest {
             denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
         }
         let dns = index.dns();
-        let object_flags = self.object_flags.iter().map(|word| format!(" {}", shell_word(word)));
-        let other_flags: String = object_flags.chain([store.flags()]).collect();
         let outlook =
             Outlook::new(stored, &policies, index, (edges, &traffic.declared), &traffic.unchecked);
         let (workloads, cluster) =
@@ -286,7 +291,7 @@ impl PromoteRequest {
                 dns: dns.as_ref(),
                 egress: Some(outlook.egress()),
                 cluster_state: &self.cluster_state,
-                other_flags: &other_flags,
+                other_flags: &self.object_flags,
                 is_live: store.is_cluster(),
                 enforcer: index.enforcer(None, object.backend()),
                 reach: reach.as_ref(),
@@ -317,7 +322,11 @@ impl PromoteRequest {
         for Promotion { stored, policy, .. } in promotions {
             // One step back from protect mode is monitor mode.
             let skips_monitor = stored.object.as_proposal().is_some() && mode == Mode::Protect;
-            let demotion = if skips_monitor { "demote --to proposal" } else { "demote" };
+            let demotion = if skips_monitor {
+                Subcommand::Demote.with(["--to", "proposal"])
+            } else {
+                Subcommand::Demote.into()
+            };
             unmonitored += usize::from(skips_monitor);
             undo.entry(demotion).or_default().push(policy.key());
             plan.add_result(policy.key(), format!("promoted ({mode})"));
@@ -358,9 +367,7 @@ fn unevaluated_violations(object: &Resource) -> Option<Check> {
         name: CheckName::Traffic,
         result: CheckResult::Fail,
         message: format!("violations without a port, or cut from the full list: {count}"),
-        hint: Some(
-            "look for them in the exported violations; accept with --accept traffic".to_owned(),
-        ),
+        hint: Some("look for them in the exported violations; accept with --accept traffic".into()),
         details: Vec::new(),
     })
 }

@@ -8,8 +8,9 @@ use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::unused::{Keep, Unused, Usage};
 use netenf_api::Mode;
 use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::text::{format_duration, pluralize};
+use netenf_proposals::text::{Subcommand, format_duration, pluralize};
 
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
@@ -86,7 +87,10 @@ pub fn prune(
                 "{key} has no rule left, so in protect mode it denies everything"
             )));
         }
-        plan.add_undo(store, &UndoCommands::from([("rollback", vec![key.clone()])]));
+        plan.add_undo(
+            store,
+            &UndoCommands::from([(Subcommand::Rollback.into(), vec![key.clone()])]),
+        );
         plan.add_result(key, &summary);
         plan.replace(store, stored, object, Verb::Prune, summary);
     }
@@ -138,14 +142,14 @@ fn remove<'a>(
         if lifecycle::has_time_limit(&stored.object) {
             return Err(RequestError::new(
                 format!("the last change of the {key} is not confirmed"),
-                "run kubectl netenf confirm first",
+                advice!["run ", Subcommand::Confirm, " first"],
             ));
         }
         let limit = request.revert_after.filter(|_| stored.object.mode() == Some(Mode::Protect));
         let object = lifecycle::prune(&stored.object, &rules, limit).ok_or_else(|| {
             RequestError::new(
                 format!("the unused rules of the {key} overlap"),
-                "remove them in kubectl netenf review",
+                advice!["remove them in ", Subcommand::Review],
             )
         })?;
         changes.push(Pruned { stored, object, connections });

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use netenf_api::Mode;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Resource, Revision, Stored, Verb};
-use netenf_proposals::text::pluralize;
+use netenf_proposals::text::{Advice, Subcommand, pluralize};
 
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
@@ -73,28 +74,34 @@ fn not_found(object: &Resource, number: Option<u64>, revisions: &[Revision]) -> 
     let key = object.key();
     RequestError::new(
         format!("{key} has {missing}; its revisions as a {}: {available}", key.kind.word()),
-        "kubectl netenf history lists the revisions",
+        advice![Subcommand::History, " lists the revisions"],
     )
 }
 
 /// Says how the rollback changes what a policy blocks.
-fn mode_note(store: &impl StoreView, current: &Resource, restored: &Resource) -> Option<String> {
+fn mode_note(store: &impl StoreView, current: &Resource, restored: &Resource) -> Option<Advice> {
     match (current.mode()?, restored.mode()?) {
         (Mode::Monitor, Mode::Monitor) => None,
-        (Mode::Monitor, Mode::Protect) => Some(
-            "the policy still only monitors; kubectl netenf promote --protect makes it deny connections"
-                .to_owned(),
-        ),
+        (Mode::Monitor, Mode::Protect) => Some(advice![
+            "the policy still only monitors; ",
+            Subcommand::Promote.with(["--protect"]),
+            " makes it deny connections"
+        ]),
         (Mode::Protect, Mode::Monitor) => {
             let verb = if store.is_dry_run() { "would be" } else { "is" };
-            Some(format!("nothing {verb} blocked by this policy any more: the revision only monitors"))
+            Some(
+                format!(
+                    "nothing {verb} blocked by this policy any more: the revision only monitors"
+                )
+                .into(),
+            )
         }
         (Mode::Protect, Mode::Protect) => {
             let verb = if store.is_dry_run() { "would deny" } else { "now denies" };
             let removed = count_missing_rules(current, restored);
             let rules = pluralize(removed, "rule");
             (removed > 0).then(|| {
-                format!("the policy {verb} connections that only {rules} of the replaced revision allowed")
+                format!("the policy {verb} connections that only {rules} of the replaced revision allowed").into()
             })
         }
     }

@@ -22,11 +22,6 @@ pub trait StoreView {
     /// Whether the store is a cluster.
     fn is_cluster(&self) -> bool;
 
-    /// What a suggested command must end with to reach this store, such as ` --dir policies`.
-    fn flags(&self) -> String {
-        String::new()
-    }
-
     /// Whether the plan will only be shown.
     fn is_dry_run(&self) -> bool;
 

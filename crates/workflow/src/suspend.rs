@@ -7,10 +7,11 @@ use netenf_analysis::connection::bypass;
 use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_policy::PolicyObject;
+use netenf_proposals::advice;
 
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::{ResourceKey, State, Stored};
-use netenf_proposals::text::pluralize;
+use netenf_proposals::text::{Command, Subcommand, pluralize};
 
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
@@ -51,7 +52,7 @@ pub fn suspend(
     if plan.results.is_empty() && isolated.is_empty() {
         return Err(RequestError::new(
             "no policy is selected",
-            "kubectl netenf get -A lists the policies",
+            advice![Command::from(Subcommand::Get).in_all_namespaces(), " lists the policies"],
         ));
     }
     if !store.is_cluster() {
@@ -59,7 +60,7 @@ pub fn suspend(
             Level::Note.message("this changes only the folder; delete the exported NetworkPolicies in the cluster, or suspend there"),
         );
     }
-    plan.add_undo(store, &UndoCommands::from([("promote --resume", keys)]));
+    plan.add_undo(store, &UndoCommands::from([(Subcommand::Promote.with(["--resume"]), keys)]));
     Ok(plan)
 }
 
@@ -84,7 +85,10 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     if plan.operations.is_empty() {
         return Err(RequestError::new(
             "no selected policy is suspended",
-            "kubectl netenf get -A --state suspended lists those that are",
+            advice![
+                Subcommand::Get.with(["--state"]).in_all_namespaces(),
+                " suspended lists those that are"
+            ],
         ));
     }
     Ok(plan)

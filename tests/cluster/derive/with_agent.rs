@@ -106,3 +106,38 @@ fn saved_proposals_join_what_the_agent_learns() {
     shop.expect("derive --enforcer calico --save", 0, &["deployment-web-egress updated"]);
     assert_eq!(evidence(), [r#"6379 "observed" null"#, r#"5432 "observed" null"#]);
 }
+
+#[test]
+fn apply_names_the_recorded_calls_that_the_manifests_lack() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let namespace = crate::namespace::Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let shop = Shop::new(plane.admin(), "shop");
+    namespace.learn("db:5432");
+    namespace.learn("cache:6379");
+    shop.kubectl.run(&format!("apply -f {}", shop.file.path().display()));
+    let output = shop.expect(
+        "apply --enforcer calico --dry-run",
+        1,
+        &["deployment-web-egress fails the preflight", "shop/web -> shop/cache 6379/TCP"],
+    );
+    assert!(!output.contains("shop/db 5432/TCP"), "{output}");
+}
+
+#[test]
+fn nothing_is_written_that_an_agent_for_istio_cannot_enforce() {
+    let plane = crate::plane_with_istio();
+    let account = account(&plane);
+    let feed = crate::feed::Feed::new(&account, "lines");
+    let _agent = feed.start_with(&account, "one", &["--backend=istio"]);
+    let shop = Shop::new(plane.admin(), "shop");
+    shop.kubectl.wait("the agent names its backend", |it| {
+        it.run("get flowsources -A -o=jsonpath={..backend}") == "istio"
+    });
+    for verb in ["apply --form protect", "derive --save"] {
+        shop.expect(&format!("{verb} --enforcer calico"), 1, &["Istio"]);
+    }
+    assert_eq!(shop.names("wnp,wnpp,networkpolicies,deployments"), "");
+    shop.expect("apply --enforcer calico --settle 0s", 0, &["deployment/web applied"]);
+    assert_eq!(shop.names("wnp"), "");
+    assert!(shop.names("networkpolicies").contains("deployment-web-egress"));
+}

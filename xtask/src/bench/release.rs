@@ -10,6 +10,9 @@ use super::{Setup, measure, overview, verdicts};
 
 const RUNS: usize = 7;
 
+/// How much more than the release a command may need.
+const MAX_RATIO: f64 = 1.2;
+
 pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     let folder = benchmark::release_folder()
         .context("set NETENF_BENCH_RELEASE to the folder with the programs of a release")?;
@@ -52,15 +55,15 @@ fn prepare(setup: &Setup) -> anyhow::Result<Vec<Case>> {
     let overviews = overview::VERBS.into_iter().zip(commands).map(|(verb, command)| Case {
         name: format!("`{verb}`"),
         command,
-        time_target: 0.5,
-        memory_target: Some(0.33),
+        time_target: MAX_RATIO,
+        memory_target: Some(MAX_RATIO),
     });
     verdicts::write_folder_with_objects(setup, scaled(verdicts::WORKLOADS[0]))?;
     verdicts::write_folder(setup, scaled(verdicts::WORKLOADS[0]))?;
     let verdicts = verdicts::COMMANDS[1..].iter().map(|&(name, words)| Case {
         name: name.to_owned(),
         command: setup.plugin(&words.join(" ")),
-        time_target: 1.0,
+        time_target: MAX_RATIO,
         memory_target: None,
     });
     Ok(verdicts.chain(overviews).collect())

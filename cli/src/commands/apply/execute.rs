@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 use netenf_client::{Agent, Applied, Applier, ApplyOptions, ClientError, Connection};
 use netenf_derive::order::{Plan, Planned, Stage};
 use netenf_derive::readiness::{self, Readiness};
+use netenf_proposals::advice;
+use netenf_proposals::text::{Advice, Subcommand};
 use serde_json::Value;
 
 use crate::error::CommandError;
@@ -86,7 +88,7 @@ impl Executor<'_> {
                 let seconds = self.timeout.as_secs();
                 let text = format!("the policies are not in force on {node} after {seconds}s");
                 return Err(CommandError::failed(text)
-                    .with_hint("check the node agents with kubectl netenf status"));
+                    .with_hint(advice!["check the node agents with ", Subcommand::Status]));
             }
             sleep(POLL_INTERVAL);
         }
@@ -187,12 +189,11 @@ impl Executor<'_> {
             Some("WorkloadNetworkPolicy") => self
                 .cluster
                 .agent_problem()
-                .unwrap_or_else(|| "check the agent with kubectl netenf status".to_owned()),
+                .map_or_else(|| advice!["check the agent with ", Subcommand::Status], Advice::from),
             Some("CiliumNetworkPolicy") => {
-                "check cilium-operator; if this version writes no status, add --timeout 0s"
-                    .to_owned()
+                "check cilium-operator; if this version writes no status, add --timeout 0s".into()
             }
-            _ => "see why with kubectl describe, or wait longer with --timeout".to_owned(),
+            _ => "see why with kubectl describe, or wait longer with --timeout".into(),
         };
         CommandError::failed(format!("{name} is not ready after {}s", self.timeout.as_secs()))
             .with_hint(hint)
@@ -219,9 +220,9 @@ fn network_policy_version(object: &Value) -> Option<u64> {
 
 fn refused(error: &ClientError) -> CommandError {
     let hint = match error.code() {
-        Some(403) => "check your rights with kubectl auth can-i".to_owned(),
-        Some(404) => "add the manifest of its namespace or CRD".to_owned(),
-        Some(409) => "add --force-conflicts to replace what others set".to_owned(),
+        Some(403) => "check your rights with kubectl auth can-i".into(),
+        Some(404) => "add the manifest of its namespace or CRD".into(),
+        Some(409) => "add --force-conflicts to replace what others set".into(),
         _ => error.next_step(),
     };
     CommandError::failed(error.to_string()).with_hint(hint)

@@ -34,9 +34,10 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             text.push_str(&line.change.colored(&escaped(row.trim_end())));
             text.push('\n');
             text.extend(
-                line.evidence.next_step.iter().map(|step| {
-                    format!("    {}\n", crate::output::complete_commands(&escaped(step)))
-                }),
+                line.evidence
+                    .next_step
+                    .iter()
+                    .map(|step| format!("    {}\n", escaped(&step.text(crate::output::place())))),
             );
         }
     }
@@ -80,7 +81,7 @@ pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, Comman
             "provenance": line.evidence.provenance,
             "declaredBy": line.evidence.declared_by,
             "notes": line.evidence.notes,
-            "nextStep": line.evidence.next_step,
+            "nextStep": line.evidence.next_step.as_ref().map(ToString::to_string),
         })
     };
     let items: Vec<serde_json::Value> = compared

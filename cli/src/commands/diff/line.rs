@@ -4,6 +4,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicyPort;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Direction, Provenance, RuleEvidence};
 use netenf_proposals::lifecycle::{AllowedPeer, MatchedEvidence};
+use netenf_proposals::text::Advice;
 use serde_json::json;
 
 use crate::output::colored;
@@ -56,7 +57,7 @@ pub(super) struct Evidence {
     pub(super) is_derived: bool,
     pub(super) notes: Vec<String>,
     /// What to do about an open uncovered item.
-    pub(super) next_step: Option<String>,
+    pub(super) next_step: Option<Advice>,
 }
 
 // === impl Change ===

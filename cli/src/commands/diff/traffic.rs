@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use netenf_analysis::coverage::describe_unwatched;
 use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::{denied_traffic, monitor};
 use netenf_api::{Mode, UncoveredPeer};
 use netenf_learn::proposal::ObservedEdge;
-use netenf_proposals::render;
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, render};
 use netenf_store::{Resource, ResourceKind};
+use netenf_workflow::Level;
 use netenf_workflow::{StoreView as _, UserMessage};
 use serde_json::json;
 
@@ -17,7 +20,7 @@ use super::format::markdown_table;
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, print, report_advice};
 use crate::wiring::session::Session;
 
 /// The denied connections.
@@ -48,13 +51,20 @@ impl Args {
         let found = self.selection.find(session, global)?;
         let traffic = session.recorded_traffic(&self.evaluation.state, global)?;
         if traffic.edges.is_empty() && global.cluster.is_some() {
-            report("the agent has recorded no connections; kubectl netenf status shows why");
+            report_advice(advice![
+                "the agent has recorded no connections; ",
+                Subcommand::Status,
+                " shows why"
+            ]);
         } else if traffic.edges.is_empty() {
-            report(
-                "the folder has no recorded connections; add some with kubectl netenf learn --dir",
-            );
+            report_advice(advice![
+                "the folder has no recorded connections; add some with ",
+                Subcommand::Learn
+            ]);
         }
         let objects: Vec<&Resource> = found.iter().map(|stored| &stored.object).collect();
+        let unwatched = describe_unwatched(&traffic.index, objects.iter().copied());
+        global.reporter.send(unwatched.map(|line| Level::Warning.message(line)));
         let denied = TrafficReport::new(session, &objects, &traffic);
         print(&match self.output {
             Format::Json => denied.json()?,
@@ -168,11 +178,13 @@ fn without_superseded<'a>(session: &Session, objects: &[&'a Resource]) -> Vec<&'
             && session.find(&object.key().counterpart()).is_some()
     });
     for object in superseded {
-        report(&escaped(&format!(
-            "ignored the {}: a policy of the same name replaces it; \
-             compare them with kubectl netenf diff",
-            object.key()
-        )));
+        report_advice(advice![
+            format!(
+                "ignored the {}: a policy of the same name replaces it; compare them with ",
+                object.key()
+            ),
+            Subcommand::Diff
+        ]);
     }
     others
 }

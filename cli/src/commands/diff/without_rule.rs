@@ -21,7 +21,7 @@ pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direct
         let is_known = item.accepted || (is_in_old(item) && !(is_alone && is_unreviewed(item)));
         let mut line =
             uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered });
-        line.evidence.next_step = (!item.accepted).then(|| NextStep::of(object, item).to_string());
+        line.evidence.next_step = (!item.accepted).then(|| NextStep::of(object, item).into());
         line
     });
     uncovered

@@ -8,6 +8,8 @@ use netenf_client::{FlowEvent, FlowStream};
 use netenf_flows::{Record, Replay, netenf};
 use netenf_learn::{LostEvents, Observation, PolicyRef, Timestamp, Verdict};
 use netenf_objects::Index;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_proto::netenf::v1;
 
 use super::filter::Filter;
@@ -127,7 +129,11 @@ fn decode(message: &v1::Observation) -> Result<(Observation, Option<String>), Co
     let Ok(Some(Record::Flow(mut flow))) = netenf::FORMAT.decoder().decode(message.json.as_bytes())
     else {
         return Err(CommandError::failed("cannot read the flows of this version of the agent")
-            .with_hint("compare the versions with kubectl netenf version --agent, and upgrade the older one"));
+            .with_hint(advice![
+                "compare the versions with ",
+                Subcommand::Version.with(["--agent"]),
+                ", and upgrade the older one"
+            ]));
     };
     if message.outcome() == v1::Outcome::Violation && message.verdict() == v1::Verdict::Allow {
         flow.verdict = Verdict::Audit;

@@ -8,6 +8,8 @@ use netenf_analysis::endpoint::parse_workload;
 use netenf_api::Direction;
 use netenf_client::WatchEvent;
 use netenf_learn::{Limits, PeerType, Workload};
+use netenf_proposals::advice;
+use netenf_proposals::text::{Advice, Command, Subcommand};
 use netenf_store::{Resource, ResourceKey};
 
 use super::hints::report_missing_names;
@@ -15,7 +17,7 @@ use super::{Args, ExternalName, Format, PeerScopeName, SubjectsName, report_tota
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, pluralize, print, report};
+use crate::output::{self, escaped, pluralize, print, report, report_advice};
 use crate::wiring::agent_status::AgentStatus;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::learning_window::LearningWindow;
@@ -198,29 +200,35 @@ impl Learned<'_> {
         });
         let unnamed: BTreeSet<_> = unnamed.filter_map(|peer| peer.address.as_ref()).collect();
         report_missing_names(unnamed.len(), agent.extended_support());
-        report(&escaped(&format!("hint: {}", self.next_step(count))));
+        report_advice(advice!["hint: ", self.next_step(count)]);
         Ok(())
     }
 
-    fn next_step(&self, proposals: usize) -> String {
+    fn next_step(&self, proposals: usize) -> Advice {
         let namespace = self.global.selected_namespace();
-        let scope = namespace.map_or("-A".to_owned(), |name| format!("-n {name}"));
+        let scope = |command: Command| match namespace {
+            Some(name) => command.in_namespace(name),
+            None => command.in_all_namespaces(),
+        };
         if proposals > 0 {
-            return format!(
-                "the agent keeps learning; review the proposals with kubectl netenf review {scope}"
-            );
+            return advice![
+                "the agent keeps learning; review the proposals with ",
+                scope(Subcommand::Review.into())
+            ];
         }
         if !self.objects.is_empty() {
-            return format!(
-                "everything is promoted; see new traffic with kubectl netenf violations {scope}"
-            );
+            return advice![
+                "everything is promoted; see new traffic with ",
+                scope(Subcommand::Violations.into())
+            ];
         }
         let place = namespace
             .map(|name| format!(" in namespace {name} (-A shows all)"))
             .unwrap_or_default();
-        format!(
-            "nothing is proposed yet{place}; see the traffic with kubectl netenf flows --group {scope}"
-        )
+        advice![
+            format!("nothing is proposed yet{place}; see the traffic with "),
+            scope(Subcommand::Flows.with(["--group"]))
+        ]
     }
 }
 

@@ -46,9 +46,7 @@ pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)], remark: &str) -> String
             groups.get(position + 1).is_some_and(|next| next.check.hint == check.hint);
         let hint =
             check.hint.as_ref().filter(|_| check.result != CheckResult::Accepted && !is_repeated);
-        lines.extend(
-            hint.map(|hint| indented(&format!("hint: {}", output::complete_commands(hint)))),
-        );
+        lines.extend(hint.map(|hint| indented(&format!("hint: {}", hint.text(output::place())))));
     }
     lines.into_iter().map(|line| line + "\n").collect()
 }

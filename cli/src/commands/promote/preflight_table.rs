@@ -43,7 +43,7 @@ fn object_json(key: &ResourceKey, checks: &[Check], mode: Mode) -> Value {
             "item": item.name.as_str(),
             "result": result_name(item.result),
             "message": item.message,
-            "hint": item.hint.as_deref().map(output::complete_commands),
+            "hint": item.hint.as_ref().map(|hint| hint.text(output::place())),
             "details": item.details,
         })
     };
@@ -78,7 +78,11 @@ pub(super) fn result_text(result: CheckResult, width: usize) -> String {
 /// Formats a check of the preflight: its message, its result, and a hint unless it is accepted.
 fn line(name: &str, item: &Check, width: usize) -> String {
     let result = result_text(item.result, 0);
-    let hint = item.hint.as_deref().filter(|_| item.result != CheckResult::Accepted).map(escaped);
+    let hint = item
+        .hint
+        .as_ref()
+        .filter(|_| item.result != CheckResult::Accepted)
+        .map(|hint| escaped(&hint.text(output::place())));
     let message = escaped(&item.message);
     let beside = hint.as_ref().map(|hint| format!("  ({hint})")).unwrap_or_default();
     let length = format!("PREFLIGHT  {name}  {message:<width$}  accepted{beside}").chars().count();

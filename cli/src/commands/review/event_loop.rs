@@ -6,6 +6,8 @@ use std::{io, thread};
 
 use crossterm::event;
 use jiff::Timestamp;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_tui::{Effect, Job, Message, Model, Settings, Status, Tone, message_for, update};
 use ratatui::layout::Size;
 
@@ -247,7 +249,7 @@ impl<'a> Review<'a> {
         Err(CommandError::failed(format!(
             "{title}: stopped; each object is changed fully or not at all"
         ))
-        .with_hint("kubectl netenf get shows what was changed"))
+        .with_hint(advice![Subcommand::Get, " shows what was changed"]))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::sync::mpsc;
 
 use netenf_analysis::preflight::{Check, CheckResult};
+use netenf_proposals::text::Advice;
 use netenf_store::{Resource, ResourceKey, StoreError};
 use netenf_tui::{Command, Job, Line, Outcome, Status, Tone, WritePlan};
 use netenf_workflow::{Level, Plan, StoreView as _, UserMessage};
@@ -117,14 +118,16 @@ fn execute(
         Ok(Exit::Negative | Exit::Usage | Exit::Failed) => {}
         Err(error) => global.reporter.send([UserMessage::from(&error)]),
     }
-    outcome.lines.splice(0..0, messages.try_iter().flat_map(|message| message_lines(&message)));
+    outcome
+        .lines
+        .splice(0..0, messages.try_iter().flat_map(|message| message_lines(&message, global)));
     outcome
 }
 
 /// The first line has the tone of the message, and its hints are plain.
-fn message_lines(message: &UserMessage) -> Vec<Line> {
+fn message_lines(message: &UserMessage, global: &GlobalArgs) -> Vec<Line> {
     let tones = [tone(message)].into_iter().chain(std::iter::repeat(Tone::Plain));
-    tones.zip(message.to_string().lines()).map(|(tone, text)| tone.line(text)).collect()
+    tones.zip(message.text(&global.place()).lines()).map(|(tone, text)| tone.line(text)).collect()
 }
 
 fn check_lines(check: &Check) -> impl Iterator<Item = Line> {
@@ -136,8 +139,8 @@ fn check_lines(check: &Check) -> impl Iterator<Item = Line> {
     };
     let details = check.details.iter().map(|detail| Tone::Plain.line(format!("  - {detail}")));
     // The review has keys instead of the flags that hints end with.
-    let change = check.hint.as_deref().and_then(|hint| hint.split_once("; or accept with"));
-    let change = change.map(|(change, _)| Tone::Plain.line(format!("  {change}")));
+    let change = check.hint.as_ref().and_then(Advice::instead_of_accepting);
+    let change = change.map(|change| Tone::Plain.line(format!("  {change}")));
     [tone.line(format!("{result:<8} {:<9} {}", check.name, check.message))]
         .into_iter()
         .chain(details)

@@ -2,6 +2,8 @@
 
 use std::ops::ControlFlow;
 
+use netenf_proposals::advice;
+use netenf_proposals::text::{Command, Subcommand};
 use netenf_store::Resource;
 use netenf_tui::plain::{Questions, is_selected};
 use netenf_tui::{Settings, WritePlan};
@@ -11,7 +13,7 @@ use super::{job, store};
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{escaped, report};
+use crate::output::{escaped, report, report_advice};
 use crate::wiring::session::Session;
 
 /// The answer to `?`.
@@ -32,7 +34,7 @@ pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, Comm
         return Err(CommandError::negative(
             "the review is read-only, so there is nothing to decide",
         )
-        .with_hint("kubectl netenf diff shows the rules"));
+        .with_hint(advice![Subcommand::Diff, " shows the rules"]));
     }
     let session = Session::open_namespace(global)?;
     let mut saved = SavedDecisions::open(global)?;
@@ -40,7 +42,11 @@ pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, Comm
     let mut objects = store::objects(global, session.listing());
     objects.retain(|object| is_selected(object, namespace, &settings.filter));
     if objects.is_empty() {
-        report("no proposal or policy is selected; kubectl netenf get -A lists all");
+        report_advice(advice![
+            "no proposal or policy is selected; ",
+            Command::from(Subcommand::Get).in_all_namespaces(),
+            " lists all"
+        ]);
         return Ok(Exit::Done);
     }
     report(

@@ -95,8 +95,7 @@ fn merge_repeats<'a>(derivation: &'a Derivation<'_>) -> Vec<Vec<&'a Finding>> {
     }
     let mut groups: Vec<_> = groups.into_values().collect();
     // Closed ports are the most likely to matter.
-    groups
-        .sort_by_key(|group| (group[0].kind, !group[0].message.starts_with("no client"), group[0]));
+    groups.sort_by_key(|group| (group[0].kind, !group[0].lacks_client, group[0]));
     groups
 }
 

@@ -8,6 +8,7 @@ use std::mem;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use netenf_analysis::coverage::describe_unwatched;
 use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::suggestion::similar_names;
@@ -138,6 +139,10 @@ impl Inventory {
         };
         let index = Rc::new(mem::take(&mut traffic.index));
         let stored = session.iter().flat_map(|session| &session.listing().objects);
+        let selected = stored.clone().map(|stored| &stored.object).filter(|object| {
+            namespace.is_none() || object.metadata().namespace.as_deref() == namespace
+        });
+        notes.extend(describe_unwatched(&index, selected));
         let ours = stored.filter_map(|stored| stored.object.as_policy());
         let ours =
             ours.map(|policy| object_source::namespaced("WorkloadNetworkPolicy", &policy.metadata));

@@ -5,9 +5,11 @@ use std::time::{Duration, Instant};
 use netenf_api::metadata::{REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
+use netenf_proposals::advice;
 use netenf_proposals::native_policy::NativePolicyKind;
+use netenf_proposals::text::{Advice, Subcommand};
 use netenf_store::{Resource, ResourceKey, Store as _};
-use netenf_workflow::{Level, UserMessage, commands_for};
+use netenf_workflow::{Level, UserMessage, command_for};
 
 use super::Session;
 use crate::args::GlobalArgs;
@@ -73,7 +75,7 @@ fn await_answer(
                 return Err(CommandError::negative(format!(
                     "the {key} was deleted after the change"
                 ))
-                .with_hint("kubectl netenf get shows what exists now"));
+                .with_hint(advice![Subcommand::Get, " shows what exists now"]));
             }
             Answer::Pending if started.elapsed() >= timeout => return Err(unanswered(store, key)),
             Answer::Pending => {}
@@ -93,7 +95,9 @@ fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
     let error = CommandError::failed(format!(
         "the change of the {key} is stored, but the agent has not acted on it"
     ))
-    .with_hint(problem.unwrap_or_else(|| "check the agent with kubectl netenf status".to_owned()));
+    .with_hint(
+        problem.map_or_else(|| advice!["check the agent with ", Subcommand::Status], Advice::from),
+    );
     match store.get(key) {
         Ok(Some(stored)) if is_still_enforced(&stored.object) => {
             let kind = NativePolicyKind::of(stored.object.backend()).as_str().to_lowercase();
@@ -128,7 +132,7 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
     if let Some(enforced) = enforced.filter(|_| waits_for_nodes(object)) {
         let text = format!("the {key} is stored, but {}", enforced.message);
         return Err(CommandError::negative(text)
-            .with_hint("check the node agents with kubectl netenf status"));
+            .with_hint(advice!["check the node agents with ", Subcommand::Status]));
     }
     if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
     {
@@ -136,11 +140,11 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
         reporter.send([level.message(format!("{key}: {}", enforced.message))]);
     }
     if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {
-        let command = commands_for("confirm", &[object.key()]).concat();
+        let command = command_for(Subcommand::Confirm, &object.key());
         let effect = object
             .annotation(REVERT_RULES_ANNOTATION)
             .map_or("returns to monitor mode", |_| "gets its rules back");
-        let text = format!("it {effect} at {time} unless you run {command}");
+        let text = advice![format!("it {effect} at {time} unless you run "), command];
         reporter.send([Level::Info.message(text)]);
     }
     Ok(())

@@ -108,10 +108,6 @@ impl StoreView for Session {
         self.cluster().is_some()
     }
 
-    fn flags(&self) -> String {
-        self.flags.clone()
-    }
-
     fn is_dry_run(&self) -> bool {
         self.dry_run.is_some()
     }

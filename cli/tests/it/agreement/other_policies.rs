@@ -200,7 +200,7 @@ fn the_hint_about_denied_traffic_can_be_pasted() {
     let check = case.preflight_check("traffic").unwrap().to_string();
     let (_, rest) = check.split_once("kubectl netenf ").unwrap();
     let (command, _) = rest.split_once(" lists them").unwrap();
-    assert!(command.ends_with("--enforcer=calico --dir monitored"), "{command}");
+    assert!(command.ends_with("--enforcer=calico -n shop --dir monitored"), "{command}");
     let run = case.environment.run(command);
     assert!(run.stdout.contains("8080/TCP"), "{run}");
 }

@@ -17,7 +17,7 @@ fn the_guide_shows_the_real_screens() {
         tmux.press_until(keys, text);
         tmux.await_text(footer)
     };
-    review(&tmux, "");
+    review(&tmux, &format!("env -C '{}'", environment.path(".").display()));
     let rules = screenshot("G k k Enter G u d k u a", "Writing changes", "2 pending");
     let write = screenshot("w", "Write (y)", "up/down scroll");
     tmux.press_until("y", "Write decisions: done");

@@ -54,7 +54,7 @@ impl Monitor {
     }
 
     /// The compiled policies.
-    pub fn engine(&self) -> &Arc<Engine> {
+    pub(crate) fn engine(&self) -> &Arc<Engine> {
         &self.compiled.engine
     }
 

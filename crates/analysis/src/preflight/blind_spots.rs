@@ -65,7 +65,7 @@ fn unwatched(index: &Index, object: &Resource) -> Option<Check> {
         details,
     )?;
     let hint = "learn their flows too, or accept with --accept source";
-    Some(Check { result: CheckResult::Fail, hint: Some(hint.to_owned()), ..check })
+    Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
 }
 
 fn silence(source: &LiveSource) -> Option<Check> {
@@ -119,7 +119,7 @@ fn restart(workload: &Workload, message: &str, pods: &[Arc<str>]) -> Option<Chec
         "{} in monitor mode and look for violations, or accept with --accept restart",
         restart_step(workload)
     );
-    Some(Check { hint: Some(hint), ..check })
+    Some(Check { hint: Some(hint.into()), ..check })
 }
 
 fn restart_step(Workload { namespace, kind, name }: &Workload) -> String {
@@ -167,7 +167,7 @@ fn hidden_addresses(index: &Index, object: &Resource) -> Option<Check> {
     )?;
     let hint =
         "check the addresses and promote with --revert-after, or accept with --accept unverified";
-    Some(Check { result, hint: Some(hint.to_owned()), ..check })
+    Some(Check { result, hint: Some(hint.into()), ..check })
 }
 
 #[cfg(test)]

@@ -12,9 +12,10 @@ use netenf_objects::{Index, translation};
 use netenf_policy::{
     Direction, Endpoint, Entity, Peer, PodSet, Policy, Port, Protocol, Rule, Transport,
 };
+use netenf_proposals::advice;
 use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::{Resource, delivered_by};
-use netenf_proposals::text::NextStep;
+use netenf_proposals::text::{NextStep, Subcommand};
 
 use super::selectors::{missed_pods, target};
 use super::workload::{KnownWorkload, Workloads};
@@ -92,7 +93,7 @@ impl<'a> ClusterChecks<'a> {
         Some(Check {
             result: CheckResult::Fail,
             message: format!("workloads whose pods the selectors miss: {missed}"),
-            hint: Some(hint.to_owned()),
+            hint: Some(hint.into()),
             ..check
         })
     }
@@ -208,7 +209,7 @@ impl<'a> ClusterChecks<'a> {
         let check =
             warning(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
         let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
-        Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+        Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
     }
 
     /// Names the directions with a tunnelled rule whose peers may not use the port of the tunnel.
@@ -280,8 +281,12 @@ impl<'a> ClusterChecks<'a> {
             "policies that keep these pods open after each sync",
             details.collect(),
         )?;
-        let hint = "in Git, give them the podSelector that kubectl netenf export prints, or accept with --accept open";
-        Some(Check { hint: Some(hint.to_owned()), ..check })
+        let hint = advice![
+            "in Git, give them the podSelector that ",
+            Subcommand::Export,
+            " prints, or accept with --accept open"
+        ];
+        Some(Check { hint: Some(hint), ..check })
     }
 
     /// Policies of other APIs that apply in the namespace.

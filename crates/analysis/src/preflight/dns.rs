@@ -7,6 +7,7 @@ use netenf_api::{Direction, Protocol};
 use netenf_learn::{ClusterLookup as _, PeerType, cluster_dns};
 use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, Labels, Peer, Policy, PolicyObject, Selector, Transport};
+use netenf_proposals::text::Advice;
 
 use super::cluster::warning;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
@@ -69,7 +70,9 @@ pub(super) fn closed_servers(
             "pods whose lookups the policies of the DNS pods deny",
             details,
         )?;
-        let hint = Some("allow them in those policies; or accept with --accept blocked".to_owned());
+        let hint = Some(
+            Advice::from("allow them in those policies").or_accept(CheckName::Blocked.as_str()),
+        );
         Some((policy.object.clone(), Check { hint, ..check }))
     };
     promoted

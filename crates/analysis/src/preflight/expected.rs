@@ -22,6 +22,7 @@ use crate::connection::Via;
 use crate::connection::sidecar::ControlPlanes;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::query::qualified_name;
+use crate::unchecked::Certainty;
 
 pub(super) const API_SERVER: &str = "apiserver";
 
@@ -42,17 +43,6 @@ pub struct DeclaredConnection {
     pub certainty: Certainty,
     /// Whether the place has an address without a port, so that one port of the server is enough.
     pub is_port_guessed: bool,
-}
-
-/// How certain it is that a declared connection is made.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Certainty {
-    /// Several workloads read the address, or it is only an offer, as an annotation for scraping is.
-    Possible,
-    /// A bare name, a role or a monitor suggests it.
-    Likely,
-    /// The client's own settings have the address, or an API demands it.
-    Certain,
 }
 
 /// What a client calls a server.

@@ -6,9 +6,11 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Enforcer;
 use netenf_policy::{ExtendedSupport, ExtendedTarget};
+use netenf_proposals::advice;
 use netenf_proposals::backend::extended;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{companion_refusal, unenforceable_targets};
+use netenf_proposals::text::Subcommand;
 
 use super::cluster::warning;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
@@ -36,14 +38,22 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     if let Some(check) =
         warning(NAME, &format!("rules that {enforcer} cannot enforce"), details.collect())
     {
-        let hint = "change each to a CIDR in kubectl netenf review, or roll back and allow the peer with --addresses or --cidr";
-        return Some(Check { result: CheckResult::Fail, hint: Some(hint.to_owned()), ..check });
+        let hint = advice![
+            "change each to a CIDR in ",
+            Subcommand::Review,
+            ", or roll back and allow the peer with --addresses or --cidr"
+        ];
+        return Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check });
     }
     if let Some(refusal) = companion_refusal(input.index, input.object) {
         return Some(failure(
             NAME,
             refusal,
-            "change the rules in kubectl netenf review, or the settings in cilium-config",
+            advice![
+                "change the rules in ",
+                Subcommand::Review,
+                ", or the settings in cilium-config"
+            ],
         ));
     }
     // The agent also knows the versions of the node agents.

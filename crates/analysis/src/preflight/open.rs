@@ -108,7 +108,7 @@ impl<'a> OtherPolicies<'a> {
         let check =
             warning(CheckName::Open, "other policies that allow more for its pods", details)?;
         let hint = "narrow or delete them after the promotion, or accept with --accept open";
-        Some(Check { hint: Some(hint.to_owned()), ..check })
+        Some(Check { hint: Some(hint.into()), ..check })
     }
 
     /// The policies of `pods` that may allow more than `own` for an address or a workload.

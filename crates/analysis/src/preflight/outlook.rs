@@ -10,7 +10,9 @@ use netenf_api::Mode;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject, Protocol};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{Resource, Stored};
+use netenf_proposals::text::Subcommand;
 
 use super::cluster::{MAX_DETAILS, warning};
 use super::expected::{
@@ -266,9 +268,9 @@ impl<'a> Outlook<'a> {
         });
         let steps = steps.collect::<Vec<_>>().join("; ");
         let next = match name {
-            CheckName::Blocked => "kubectl netenf check names these policies",
-            _ if steps.is_empty() => "add rules for them to the policy",
-            _ => &steps,
+            CheckName::Blocked => advice![Subcommand::Check, " names these policies"],
+            _ if steps.is_empty() => "add rules for them to the policy".into(),
+            _ => steps.into(),
         };
         let is_doubtful =
             name == CheckName::Declared && findings.iter().all(|finding| finding.is_doubtful());
@@ -277,11 +279,7 @@ impl<'a> Outlook<'a> {
         } else {
             CheckResult::Fail
         };
-        Some(Check {
-            result,
-            hint: Some(format!("{next}; or accept with --accept {name}")),
-            ..check
-        })
+        Some(Check { result, hint: Some(next.or_accept(name.as_str())), ..check })
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option
     let check = warning(CheckName::Stale, "selectors that match no running pod", details)
         .filter(|_| missed_pods(index, object, Some(policy)).is_empty())?;
     let hint = "select the new pods by labels that stay, remove what is gone, or accept with --accept stale";
-    Some(Check { hint: Some(hint.to_owned()), ..check })
+    Some(Check { hint: Some(hint.into()), ..check })
 }
 
 /// Whether a rule of the policy selects the pod, for any port.

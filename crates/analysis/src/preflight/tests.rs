@@ -45,7 +45,7 @@ fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
         dns: None,
         egress: None,
         cluster_state: &[],
-        other_flags: "",
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -205,10 +205,10 @@ fn with_uncovered(accepted: &[bool]) -> Resource {
 }
 
 #[rstest]
-#[case::none_is_listed(&[], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 0", 0)]
-#[case::one_is_listed(&[false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 3", 0)]
-#[case::all_are_listed(&[false, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 0)]
-#[case::one_is_accepted(&[true, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 0)]
+#[case::none_is_listed(&[], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 0", 2)]
+#[case::one_is_listed(&[false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 3", 2)]
+#[case::all_are_listed(&[false, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 2)]
+#[case::one_is_accepted(&[true, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 1)]
 #[case::all_are_accepted(&[true, true], &[], CheckResult::Accepted, "denied: 4, listed as uncovered: 4", 2)]
 #[case::accepted_as_a_whole(&[], &[CheckName::Traffic], CheckResult::Accepted, "denied: 4, listed as uncovered: 0", 2)]
 fn counts_denied_traffic_that_is_listed_as_uncovered(
@@ -228,7 +228,7 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
         dns: None,
         egress: None,
         cluster_state: &[],
-        other_flags: "",
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -293,7 +293,7 @@ fn a_recording_of_the_required_time_passes(
         dns: None,
         egress: None,
         cluster_state: &[],
-        other_flags: "",
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -363,7 +363,7 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
         dns: None,
         egress: None,
         cluster_state: &[],
-        other_flags: "",
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: Some(&reach),

@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use netenf_api::{Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
 use netenf_learn::{self as learn, PeerKind, PeerType};
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::render;
-use netenf_proposals::text::describe_unexpected_denials;
-use netenf_proposals::text::shell_word;
+use netenf_proposals::text::{Subcommand, describe_unexpected_denials};
+use netenf_proposals::{advice, render};
 
 use super::cluster::first_details;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
@@ -46,9 +45,13 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
                 } else {
                     ""
                 };
-            let hint = format!(
-                "allow them with kubectl netenf allow ID{any} or as kubectl netenf diff shows, or accept that they are denied with --accept-uncovered ID,… or all"
-            );
+            let hint = advice![
+                "allow them with ",
+                Subcommand::Allow.with(["ID"]),
+                format!("{any} or as "),
+                Subcommand::Diff,
+                " shows, or accept that they are denied with --accept-uncovered ID,… or all"
+            ];
             let message = format!("uncovered: {} ({shown}{rest}){also}", open.len());
             failure(CheckName::Uncovered, message, hint)
         }
@@ -96,18 +99,15 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     }
     let mut known = denied.iter().zip(&accepted);
     let hint = if known.all(|((_, item), accepted)| item.is_some() || accepted.is_some()) {
-        "allow or accept what is listed as uncovered".to_owned()
+        "allow or accept what is listed as uncovered".into()
     } else {
-        let state: String = input
-            .cluster_state
-            .iter()
-            .map(|place| format!(" --cluster-state {}", shell_word(place)))
-            .collect();
         let key = input.object.key();
-        format!(
-            "kubectl netenf diff --against-traffic {} -n {}{state}{} lists them; accept with --accept traffic",
-            key.name, key.namespace, input.other_flags
-        )
+        let command = Subcommand::Diff
+            .with(["--against-traffic", &key.name])
+            .with(input.cluster_state.iter().flat_map(|path| ["--cluster-state", path]))
+            .with(input.other_flags)
+            .in_namespace(&key.namespace);
+        advice![command, " lists them; accept with --accept traffic"]
     };
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
     let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
@@ -118,15 +118,19 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
         return Check { details, ..failure(CheckName::Traffic, message, hint) };
     }
     let names = Vec::from_iter(names).join(" ");
-    let hint = format!(
-        "promote {names} -n {namespace} together with it, which allows some of them; {hint}"
-    );
+    let hint = advice![
+        format!("promote {names} -n {namespace} together with it, which allows some of them; "),
+        hint
+    ];
     Check { details, ..failure(CheckName::Traffic, message, hint) }
 }
 
 /// Fails for denials of an earlier time in protect mode, which an evaluation does not show.
 pub(super) fn unexpected_denials(object: &Resource) -> Option<Check> {
-    let hint = "correct the rule, and then run kubectl netenf ack ID --reason TEXT";
+    let hint = advice![
+        "correct the rule, and then run ",
+        Subcommand::Ack.with(["ID", "--reason", "TEXT"])
+    ];
     Some(failure(CheckName::Unexpected, describe_unexpected_denials(object.violations())?, hint))
 }
 

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use netenf_objects::Index;
 use netenf_policy::{Action, Direction, Endpoint, Layer, Policy};
+use netenf_proposals::text::Advice;
 use serde_json::json;
 
 use super::cluster::warning;
@@ -116,7 +117,7 @@ fn is_allowed(
         || (connection.is_from_api_server() && allows(&index.api_server_endpoints()))
 }
 
-fn hint(layer: Layer, calls: &[&DoubtfulCall<'_>]) -> String {
+fn hint(layer: Layer, calls: &[&DoubtfulCall<'_>]) -> Advice {
     let transports: BTreeSet<_> =
         calls.iter().filter_map(|call| call.connection.transport()).collect();
     let (field, rule) = match layer {
@@ -131,7 +132,6 @@ fn hint(layer: Layer, calls: &[&DoubtfulCall<'_>]) -> String {
             ("istio.rules", json!({"to": [{"operation": {"ports": ports}}]}))
         }
     };
-    format!(
-        "to allow every client, add to spec.{field} of the policy: {rule}; or accept with --accept declared"
-    )
+    Advice::from(format!("to allow every client, add to spec.{field} of the policy: {rule}"))
+        .or_accept(CheckName::Declared.as_str())
 }

@@ -8,6 +8,7 @@ use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
+use netenf_proposals::text::Advice;
 
 use super::cluster::warning;
 use super::expected::key_of;
@@ -59,8 +60,8 @@ impl<'a> RecordedEnds<'a> {
         let check =
             warning(CheckName::Unseen, "possible clients that were not seen", details.collect())?;
         let hint = "if they call this workload, run them while you learn (for a CronJob: kubectl create \
-                    job --from); or accept with --accept unseen";
-        Some(Check { hint: Some(hint.to_owned()), ..check })
+                    job --from)";
+        Some(Check { hint: Some(Advice::from(hint).or_accept(check.name.as_str())), ..check })
     }
 
     /// Warns about connections that the policy would deny if their unknown pods were its own.
@@ -81,7 +82,7 @@ impl<'a> RecordedEnds<'a> {
         let check = warning(CheckName::Unattributed, message, details.collect())?;
         let hint = "learn these flows with objects from the time when the pods existed, or accept with \
                     --accept unattributed";
-        Some(Check { hint: Some(hint.to_owned()), ..check })
+        Some(Check { hint: Some(hint.into()), ..check })
     }
 
     fn endpoint(&self, end: &ObservedEndpoint) -> Endpoint {

@@ -38,13 +38,22 @@ impl Reachability {
         Compiled { rules: self.compile(&endpoint), endpoint }
     }
 
+    /// The policies that select a pod, staged ones too, in the order of evaluation.
+    pub fn policies_of(
+        &self,
+        direction: Direction,
+        pod: &Compiled,
+    ) -> impl Iterator<Item = &Arc<Policy>> + use<'_> {
+        self.engine.selecting(direction, &pod.rules)
+    }
+
     /// The policies in force that apply to a pod, in the order of evaluation.
     pub fn in_force(
         &self,
         direction: Direction,
         pod: &Compiled,
     ) -> impl Iterator<Item = &Arc<Policy>> + use<'_> {
-        self.engine.selecting(direction, &pod.rules).filter(|policy| !policy.is_staged)
+        self.policies_of(direction, pod).filter(|policy| !policy.is_staged)
     }
 
     /// What the policies in force of a subject decide about a connection with its peer.

@@ -64,7 +64,11 @@ pub(super) fn record(
     });
     if let Err(error) = result {
         let location = format!("the history of the {key} is incomplete");
-        applied.diagnostics.push(warning(location, error.to_string(), error.next_step()));
+        applied.diagnostics.push(warning(
+            location,
+            error.to_string(),
+            error.next_step().to_string(),
+        ));
     }
 }
 

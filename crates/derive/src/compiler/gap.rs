@@ -52,12 +52,10 @@ impl Compiler<'_, '_> {
         port: Option<Port>,
         evidence: &Evidence,
     ) {
-        let message = format!(
-            "{} names a Service that is unknown ({}); add its manifest or the cluster's objects, or an intent",
-            evidence.matched,
-            evidence.place()
-        );
-        let finding = Finding::new(FindingKind::Dangling, source, message).about(&evidence.matched);
+        let message =
+            format!("{} names a Service that is unknown ({})", evidence.matched, evidence.place());
+        let finding = Finding::new(FindingKind::Dangling, source, message)
+            .about(&evidence.matched, "add its manifest or the cluster's objects, or an intent");
         self.add_gap(source, Unknown::Host(host.to_owned()), port, evidence, finding);
     }
 

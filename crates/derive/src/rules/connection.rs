@@ -136,12 +136,12 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
             let host = compiler.resolve(&address.host, &document.namespace);
             if matches!(host, Host::Service { is_qualified, .. } if is_qualified || address.scheme.is_some())
             {
-                let message = format!(
-                    "it names {}, but no known workload reads it; declare the client in a NetworkIntent",
-                    address.describe()
-                );
+                let message =
+                    format!("it names {}, but no known workload reads it", address.describe());
                 let finding = Finding::new(FindingKind::Undeclared, document.describe(), message);
-                compiler.findings.insert(finding.about(address.describe()));
+                compiler.findings.insert(
+                    finding.about(address.describe(), "declare the client in a NetworkIntent"),
+                );
             }
         }
     }
@@ -329,13 +329,10 @@ fn add_outside(
             compiler.add(source, peer, Some(Port::new(address.protocol(), port)), evidence);
         }
         None => {
-            let message = format!(
-                "{} has no port and gets no rule ({}); declare it in an intent",
-                evidence.matched,
-                evidence.place()
-            );
-            let finding =
-                Finding::new(FindingKind::Undeclared, source, message).about(&evidence.matched);
+            let message =
+                format!("{} has no port and gets no rule ({})", evidence.matched, evidence.place());
+            let finding = Finding::new(FindingKind::Undeclared, source, message)
+                .about(&evidence.matched, "declare it in an intent");
             if evidence.confidence == Confidence::Hint {
                 compiler.findings.insert(finding);
             } else {

@@ -145,11 +145,12 @@ fn add_created_pods(
     if has_edge(compiler, Rule::Operand, |client, server| *client == own || *server == own) {
         return;
     }
-    let message = format!(
-        "{binding} lets it create pods, which get no rules and which it cannot reach; \
-         describe them in an intent with podLabels, or add created-pods to ignore in its own"
+    let message =
+        format!("{binding} lets it create pods, which get no rules and which it cannot reach");
+    let finding = Finding::new(FindingKind::Dynamic, &own, message).about(
+        binding.to_string(),
+        "describe them in an intent with podLabels, or add created-pods to ignore in its own",
     );
-    let finding = Finding::new(FindingKind::Dynamic, &own, message).about(binding.to_string());
     let evidence = Evidence::new(Rule::RoleBinding, binding, "roleRef");
     compiler.add_gap(&own, Unknown::CreatedPods, None, &evidence, finding);
 }

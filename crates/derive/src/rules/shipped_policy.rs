@@ -67,11 +67,11 @@ fn report_wide(compiler: &mut Compiler<'_, '_>, policy: &Document, rule: &Value,
             .then_some("whole namespaces"),
     });
     let Some(peer) = wide.or(peers.is_empty().then_some("anywhere")) else { return };
-    let message = format!(
-        "it allows traffic {field} {peer}, whatever is derived; remove it if the derived policies are to decide"
-    );
+    let message = format!("it allows traffic {field} {peer}, whatever is derived");
     let finding = Finding::new(FindingKind::Broad, policy.describe(), message);
-    compiler.findings.insert(finding.about(format!("{field} {peer}")));
+    compiler.findings.insert(
+        finding.about(format!("{field} {peer}"), "remove it if the derived policies are to decide"),
+    );
 }
 
 /// The workloads that a peer names by labels, or else these labels in the policy's namespace.

@@ -72,31 +72,38 @@ fn add_ports(
     let known = targets.iter().filter_map(|target| confidences.get(target)).flatten();
     let (hints, others): (Vec<Confidence>, Vec<Confidence>) =
         known.copied().partition(|confidence| *confidence == Confidence::Hint);
-    let (client, result) = match compiler.options.unknown_clients {
+    let (client, result, next_step) = match compiler.options.unknown_clients {
         UnknownClients::Closed if compiler.options.hints == Hints::Accept && !hints.is_empty() => (
             None,
-            "at most guessed clients reach it; declare its clients in an intent, or learn them",
+            "at most guessed clients reach it",
+            "declare its clients in an intent, or learn them",
         ),
         UnknownClients::Closed if !others.is_empty() => (
             None,
-            "at most replicas, scrapers and tests reach it; declare its clients in an intent, learn them, or use --unknown-clients",
+            "at most replicas, scrapers and tests reach it",
+            "declare its clients in an intent, learn them, or use --unknown-clients",
         ),
         UnknownClients::Closed => (
             None,
-            "it stays closed; declare its clients in an intent, learn them, or use --unknown-clients",
+            "it stays closed",
+            "declare its clients in an intent, learn them, or use --unknown-clients",
         ),
         UnknownClients::Namespace => (
             Some(EdgeEnd::Pods(document.namespace.clone(), Labels::default())),
-            "it admits its whole namespace; narrow that with an intent",
+            "it admits its whole namespace",
+            "narrow that with an intent",
         ),
         UnknownClients::Cluster => {
-            (Some(EdgeEnd::AllPods), "it admits all pods; name its clients in an intent")
+            (Some(EdgeEnd::AllPods), "it admits all pods", "name its clients in an intent")
         }
     };
     let ports: BTreeSet<Port> = targets.iter().map(|(_, port)| *port).collect();
     let ports = ports.iter().map(Port::to_string).collect::<Vec<_>>().join(", ");
     let message = format!("no client found for {ports}, so {result}");
-    let finding = Finding::new(FindingKind::Undeclared, subject, message).about(ports);
+    let finding = Finding {
+        lacks_client: true,
+        ..Finding::new(FindingKind::Undeclared, subject, message).about(ports, next_step)
+    };
     let evidence = Evidence::new(Rule::UnknownClients, document, path);
     for (backend, port) in targets {
         let server = EdgeEnd::Workload(backend.clone());

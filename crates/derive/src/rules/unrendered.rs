@@ -126,12 +126,12 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
                 Some(name) => format!("{name} gets no default-deny"),
                 None => "no namespace gets default-deny".to_owned(),
             };
-            let message = format!(
-                "its workloads are not rendered and get no rules, so {result}; \
-                 add their manifests, or derive from the cluster with --running"
-            );
+            let message = format!("its workloads are not rendered and get no rules, so {result}");
             let finding = Finding::new(FindingKind::Unrendered, document.describe(), message);
-            let finding = finding.about(target.unwrap_or("any namespace"));
+            let finding = finding.about(
+                target.unwrap_or("any namespace"),
+                "add their manifests, or derive from the cluster with --running",
+            );
             add_clients(compiler, document, (installer.target, target), &finding);
             compiler.findings.insert(finding);
             let managed = inventory.managed.iter().cloned();

@@ -229,7 +229,7 @@ fn other_clusters_of_replicas_are_guessed() {
     "sidecar.istio.io/inject: 'true', ",
     "web > istio-system/app=istiod 15012"
 )]
-#[case::ambient("istio.io/dataplane-mode: ambient", "", "!unsupported")]
+#[case::ambient("istio.io/dataplane-mode: ambient", "", "")]
 fn a_sidecar_reaches_its_control_plane(
     #[case] namespace: &str,
     #[case] pod: &str,

@@ -18,11 +18,11 @@ pub enum LimitKind {
 }
 
 impl LimitKind {
-    const ALL: [Self; 5] =
+    pub(crate) const ALL: [Self; 5] =
         [Self::Peers, Self::PortsOfPeer, Self::AllPorts, Self::Evidence, Self::Uncovered];
 
     /// The counted noun and the words after it. Stored messages are recognized by them.
-    const fn words(self) -> (&'static str, &'static str) {
+    pub(crate) const fn words(self) -> (&'static str, &'static str) {
         match self {
             Self::Peers => ("peer", ""),
             Self::PortsOfPeer => ("port", " of one peer"),
@@ -36,15 +36,5 @@ impl LimitKind {
     pub fn message(self, number: usize, limit: usize) -> String {
         let (noun, rest) = self.words();
         format!("{}{rest} over the limit of {limit}", pluralize(number, noun))
-    }
-
-    /// The limit that a message is about, whatever its numbers.
-    pub fn of_message(message: &str) -> Option<Self> {
-        let (counted, _) = message.split_once(" over the limit of ")?;
-        let number = counted.split_once(' ')?.0.parse().ok()?;
-        Self::ALL.into_iter().find(|kind| match kind.words() {
-            (noun, "") => counted == pluralize(number, noun),
-            (_, rest) => counted.ends_with(rest),
-        })
     }
 }

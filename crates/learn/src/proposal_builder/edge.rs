@@ -186,10 +186,7 @@ impl MergedEdges {
             && self.members(edge, learner).all(|totals| learner.is_denied_at_server(totals));
         if is_denied {
             EdgeState::Refused
-        } else if answered == 0
-            && self.members(edge, learner).all(|totals| totals.has_only_failed == Some(true))
-            && edge.inferred.is_none()
-        {
+        } else if self.has_only_failed(edge, learner) {
             EdgeState::Unanswered
         } else if answered > 0
             || edge.inferred.is_some()
@@ -201,6 +198,17 @@ impl MergedEdges {
         } else {
             EdgeState::Refused
         }
+    }
+
+    /// Whether a client's proxy has logged each attempt as failed. That is all it shows of a drop.
+    pub(super) fn has_only_failed<D: ClusterLookup>(
+        &self,
+        edge: &MergedEdge,
+        learner: &Learner<D>,
+    ) -> bool {
+        edge.attempts.answered == 0
+            && edge.inferred.is_none()
+            && self.members(edge, learner).all(|totals| totals.has_only_failed == Some(true))
     }
 
     /// The services that clients used, or `direct`.

@@ -11,6 +11,7 @@ use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
     Rule, Transport,
 };
+use netenf_proposals::text::Subcommand;
 
 use super::Audit;
 use crate::cluster::{Cluster, Compiled, Verdict};
@@ -61,7 +62,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     if let count @ 1.. =
         links.iter().filter(|link| link.verdict.is_denied() && has_open_violation(link)).count()
     {
-        let command = command(&["violations", "-A"], &[&cluster.input.store_flags]);
+        let command = command(Subcommand::Violations, &["-A"], &[&cluster.input.store_flags]);
         audit.notes.push(format!(
             "not among the findings: {} with a violation; see {command}",
             pluralize(count, "denied connection")

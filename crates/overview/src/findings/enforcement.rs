@@ -13,6 +13,7 @@ use netenf_policy::{
 };
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::unenforceable_targets;
+use netenf_proposals::text::Subcommand;
 
 use super::Audit;
 use super::selectors::{Outcome, judge_subject};
@@ -260,7 +261,11 @@ fn check_breadth(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, denying: &Denial
 fn check_suspension(audit: &mut Audit<'_>, resource: &Resource, object: &PolicyObject) {
     let (input, (namespace, name)) = (audit.cluster.input, object.key());
     if let Some(suspension) = resource.suspension().filter(|_| input.reports(Some(namespace))) {
-        let fix = command(&["promote", "--resume", name, "-n", namespace], &[&input.store_flags]);
+        let fix = command(
+            Subcommand::Promote,
+            &["--resume", name, "-n", namespace],
+            &[&input.store_flags],
+        );
         audit.add(
             (Check::NotEnforced, Severity::High),
             object,

@@ -3,6 +3,7 @@
 use netenf_analysis::unused::{Cause, Keep, Unused};
 use netenf_policy::PolicyObject;
 use netenf_proposals::lifecycle::ResourceKind;
+use netenf_proposals::text::Subcommand;
 
 use super::Audit;
 use crate::command::command;
@@ -34,8 +35,11 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         for key in keys
             .filter(|key| key.kind == ResourceKind::Policy && input.reports(Some(&key.namespace)))
         {
-            let fix =
-                command(&["prune", &key.name, "-n", &key.namespace], &[&flags, &input.store_flags]);
+            let fix = command(
+                Subcommand::Prune,
+                &[&key.name, "-n", &key.namespace],
+                &[&flags, &input.store_flags],
+            );
             audit.add(
                 KIND,
                 &PolicyObject::namespaced(key.kind.as_str(), &key.namespace, &key.name),

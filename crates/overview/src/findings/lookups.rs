@@ -24,7 +24,7 @@ fn check_servers(audit: &mut Audit<'_>) {
     let dns = find_dns(cluster);
     if cluster
         .pods(&dns.pods)
-        .all(|(_, pod)| cluster.engine().selecting(Direction::Ingress, &pod.rules).next().is_none())
+        .all(|(_, pod)| cluster.reach.policies_of(Direction::Ingress, pod).next().is_none())
     {
         return;
     }
@@ -57,7 +57,7 @@ fn check_names(audit: &mut Audit<'_>) {
             continue;
         };
         let client = &cluster.members[position];
-        let mut policies = cluster.engine().selecting(Direction::Egress, &client.pods[0].rules);
+        let mut policies = cluster.reach.policies_of(Direction::Egress, &client.pods[0]);
         if let Some(policy) = policies
             .find(|policy| accepting(policy).any(|rule| rule.ports.is_some() && has_dns_port(rule)))
             && cluster.input.reports(Some(&client.id.namespace))

@@ -4,7 +4,7 @@
 
 use foldhash::HashMap;
 use netenf_policy::{
-    Action, DomainCache, Endpoint, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId, WrittenAs,
+    Action, Endpoint, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId, WrittenAs,
 };
 
 use super::Audit;
@@ -74,10 +74,9 @@ impl<'a> Applying<'a> {
             labels: own.subject.pods.labels.clone(),
             ..cluster.index.pod_in(&namespace)
         };
-        let compiled =
-            cluster.engine().compile_endpoint(&Endpoint::Pod(pod), &DomainCache::default());
+        let compiled = cluster.reach.prepare(Endpoint::Pod(pod));
         let selecting =
-            cluster.engine().selecting(rule.direction, &compiled).map(|policy| &**policy);
+            cluster.reach.policies_of(rule.direction, &compiled).map(|policy| &**policy);
         // A staged policy may be about to replace another one, so it is compared only with itself.
         let mut policies: Vec<&Policy> = selecting
             .filter(|policy| {

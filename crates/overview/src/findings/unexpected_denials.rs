@@ -4,7 +4,7 @@ use netenf_api::DecidingPolicy;
 use netenf_policy::PolicyObject;
 use netenf_proposals::lifecycle::ResourceKind;
 use netenf_proposals::render;
-use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
+use netenf_proposals::text::{describe_unexpected_denials, unexpected_denial_hint};
 
 use super::Audit;
 use crate::report::{Check, Severity};
@@ -35,7 +35,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         });
         let object =
             PolicyObject::namespaced(ResourceKind::Policy.as_str(), &key.namespace, &key.name);
-        let texts = (message, UNEXPECTED_DENIAL_HINT.to_owned());
+        let texts = (message, unexpected_denial_hint().to_string());
         audit
             .add((Check::UnexpectedDenial, Severity::High), &object, texts)
             .workloads

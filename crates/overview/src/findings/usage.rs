@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netenf_analysis::coverage::unwatched;
 use netenf_analysis::recorded_traffic::Coverage;
 use netenf_api::{Backend, UncoveredReason};
 use netenf_learn::ClusterLookup as _;
@@ -117,6 +118,15 @@ fn is_observable(rule: &Rule, direction: Direction, nodes: &[std::net::IpAddr]) 
 fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Option<Window> {
     let (cluster, coverage) = (audit.cluster, audit.cluster.input.coverage);
     let mut subjects = cluster.subjects(rule.policy).map(|(position, _)| position);
+    let direction = Some(render::direction(rule.direction));
+    let mut resources = cluster
+        .subjects(rule.policy)
+        .flat_map(|(position, _)| &cluster.members[position].resources);
+    if resources
+        .any(|own| own.direction() == direction && !unwatched(cluster.index, own).is_empty())
+    {
+        return None;
+    }
     if let Coverage::Recordings(_) = coverage {
         return audit.traffic.window.filter(|_| subjects.any(|position| is_seen[position]));
     }
@@ -128,7 +138,6 @@ fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Opt
     };
     let mut shortest: Option<Window> = None;
     for member in subjects.map(|position| &cluster.members[position]) {
-        let direction = Some(render::direction(rule.direction));
         let own: Vec<&Resource> =
             member.resources.iter().copied().filter(|own| own.direction() == direction).collect();
         if !own.is_empty() {

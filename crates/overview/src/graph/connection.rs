@@ -9,6 +9,7 @@ use netenf_api::Mode;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, PeerType, Timestamp};
 use netenf_policy::{DecisionReason, Direction, ExplainedDecision, Layer, Protocol};
+use netenf_proposals::text::Subcommand;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -185,12 +186,12 @@ fn proposal(
 fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
     let (input, edge) = (cluster.input, &link.edge);
     let allow = link.violations.iter().filter_map(|(violation, namespace)| {
-        let [verb, object] = if violation.is_unexpected() {
-            ["demote", violation.decided_by.as_ref()?.name.as_deref()?]
+        let (verb, object) = if violation.is_unexpected() {
+            (Subcommand::Demote, violation.decided_by.as_ref()?.name.as_deref()?)
         } else {
-            ["allow", &violation.id]
+            (Subcommand::Allow, violation.id.as_str())
         };
-        Some(command(&[verb, object, "-n", (*namespace)?], &[&input.store_flags]))
+        Some(command(verb, &[object, "-n", (*namespace)?], &[&input.store_flags]))
     });
     let mut commands: Vec<String> = allow.collect();
     let end = |peer: &Peer, member: Option<usize>| match (
@@ -219,11 +220,15 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
             _ => format!("{to}:{}", edge.port),
         };
         let to = format!("{to}/{}", edge.protocol.name());
-        let mut words = vec!["check", "--from", &from, "--to", &to];
+        let mut words = vec!["--from", &from, "--to", &to];
         if !link.verdict.is_denied() {
             words.push("--assume-protect");
         }
-        commands.push(command(&words, &[&input.store_flags, &input.object_flags(None)]));
+        commands.push(command(
+            Subcommand::Check,
+            &words,
+            &[&input.store_flags, &input.object_flags(None)],
+        ));
     }
     commands
 }

@@ -47,7 +47,7 @@ impl<'a> Probes<'a> {
     pub(super) fn posture(&mut self, direction: Direction, pod: &Compiled) -> Posture {
         let cluster = self.cluster;
         let isolating = || {
-            let selecting = cluster.engine().selecting(direction, &pod.rules);
+            let selecting = cluster.reach.policies_of(direction, pod);
             selecting.filter(|policy| policy.tier.isolates())
         };
         let in_force = || isolating().filter(|policy| !policy.is_staged);

@@ -57,7 +57,7 @@ fn with_addresses<'c>(
     let Some(member) = cluster.member(own) else { return Vec::new() };
     let port = Transport::Port(edge.protocol, edge.port);
     let rules = member.pods.iter().flat_map(|pod| {
-        let policies = cluster.engine().selecting(direction, &pod.rules);
+        let policies = cluster.reach.policies_of(direction, pod);
         let policies = policies.filter(|policy| side.is_staged || !policy.is_staged);
         // Without its objects, the port of the API server is not known either.
         policies.filter_map(|policy| policy.rules(direction)).flatten().filter(|rule| {

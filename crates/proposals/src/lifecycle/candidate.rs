@@ -5,6 +5,7 @@ use netenf_api::{
     DecidingPolicy, Direction, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation,
     ViolationReason,
 };
+use netenf_learn::Note;
 use netenf_learn::PeerType;
 use netenf_learn::mesh::Tunnel;
 
@@ -84,7 +85,7 @@ impl Candidate {
             protocol: entry.protocol,
             port: entry.port,
             direction: None,
-            tunnel: entry.notes.iter().find_map(|note| Tunnel::of_note(note)),
+            tunnel: Note::all(&entry.notes).find_map(Note::tunnel),
             count: entry.count,
             first: entry.first_seen.clone(),
             last: entry.last_seen.clone(),

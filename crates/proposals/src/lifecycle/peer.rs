@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_api::{Direction, PeerRef, Provenance, RuleEvidence, Violation};
+use netenf_learn::Note;
 use netenf_learn::PeerType;
 
 use crate::backend::extended;
@@ -61,7 +62,12 @@ pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
     matches!(PeerType::from(&network.kind), PeerType::Network | PeerType::NodePort)
         && rule.provenance == Provenance::Manual
         && !rule.refused
-        && (is_same_peer(&rule.peer, network) || rule.notes.contains(&seen_note(network)))
+        && is_for_peer(rule, network)
+}
+
+/// Whether the rule names the peer, or was added for it.
+pub(crate) fn is_for_peer(rule: &RuleEvidence, peer: &PeerRef) -> bool {
+    is_same_peer(&rule.peer, peer) || Note::Seen(&seen_name(peer)).is_among(&rule.notes)
 }
 
 /// Whether a selector could match the peer. Pods on a node's network or in another cluster have a
@@ -81,9 +87,13 @@ pub(super) fn is_private_network(peer: &PeerRef) -> bool {
 
 /// The note in the evidence of a rule that allows `peer` and names another one, such as a network.
 pub(crate) fn seen_note(peer: &PeerRef) -> String {
+    format!("seen: {}", seen_name(peer))
+}
+
+fn seen_name(peer: &PeerRef) -> String {
     match peer.names.first() {
-        Some(domain) => format!("seen: {domain} ({})", display_name(peer)),
-        None => format!("seen: {}", display_name(peer)),
+        Some(domain) => format!("{domain} ({})", display_name(peer)),
+        None => display_name(peer),
     }
 }
 

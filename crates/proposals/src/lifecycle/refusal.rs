@@ -5,7 +5,9 @@ use netenf_api::violation::MAX_REASON_LENGTH;
 use netenf_api::{Backend, Mode, Protocol};
 
 use super::resource::ResourceKey;
+use crate::advice;
 use crate::backend::InvalidField;
+use crate::suggestion::{Advice, Subcommand};
 
 /// The most invalid fields that a message lists.
 const MAX_LISTED_FIELDS: usize = 5;
@@ -276,7 +278,7 @@ impl Refusal {
     }
 
     /// What a person can do next.
-    pub fn next_step(&self) -> &'static str {
+    pub fn next_step(&self) -> Advice {
         self.reason.next_step()
     }
 }
@@ -285,71 +287,71 @@ impl Refusal {
 
 impl RefusalReason {
     /// What a person can do next.
-    pub const fn next_step(&self) -> &'static str {
+    pub fn next_step(&self) -> Advice {
         match self {
             Self::PolicyExists => {
-                "compare both with kubectl netenf diff; demote or delete the policy, or delete the proposal"
+                advice!["compare both with ", Subcommand::Diff, "; demote or delete the policy, or delete the proposal"]
             }
-            Self::AlreadyPromoted => "delete the proposal; the policy holds its rules",
+            Self::AlreadyPromoted => "delete the proposal; the policy holds its rules".into(),
             Self::ProposalExists => {
-                "compare both with kubectl netenf diff; delete the proposal or the policy"
+                advice!["compare both with ", Subcommand::Diff, "; delete the proposal or the policy"]
             }
-            Self::NoBody { .. } => "write the body that the backend names, or learn again",
-            Self::EmptySelector => "name the workload's labels in the selector",
-            Self::IstioEgress => "use the kubernetes backend for outbound traffic",
+            Self::NoBody { .. } => "write the body that the backend names, or learn again".into(),
+            Self::EmptySelector => "name the workload's labels in the selector".into(),
+            Self::IstioEgress => "use the kubernetes backend for outbound traffic".into(),
             Self::MatchExpressions => {
-                "give the workload a selector of labels only; leaving the expressions out would widen the policy"
+                "give the workload a selector of labels only; leaving the expressions out would widen the policy".into()
             }
-            Self::InvalidFields { .. } => "correct the object, and run the command again",
+            Self::InvalidFields { .. } => "correct the object, and run the command again".into(),
             Self::NoRules => {
-                "learn longer, allow what is uncovered, or give --deny-all to deny everything"
+                "learn longer, allow what is uncovered, or give --deny-all to deny everything".into()
             }
-            Self::AlreadyInMode { .. } => "kubectl netenf get shows its mode",
-            Self::UnknownId { .. } => "kubectl netenf get -o yaml shows the ids",
-            Self::ShortId { .. } => "give at least 4 characters of the id",
-            Self::AmbiguousId { .. } => "give more characters of the id",
+            Self::AlreadyInMode { .. } => advice![Subcommand::Get, " shows its mode"],
+            Self::UnknownId { .. } => advice![Subcommand::Get.with(["-o", "yaml"]), " shows the ids"],
+            Self::ShortId { .. } => "give at least 4 characters of the id".into(),
+            Self::AmbiguousId { .. } => "give more characters of the id".into(),
             Self::ProtocolWithoutRule { .. } => {
-                "leave it denied with promote --accept-uncovered, or allow it in a policy of the network plugin"
+                "leave it denied with promote --accept-uncovered, or allow it in a policy of the network plugin".into()
             }
             Self::NodePort => {
-                "let the client call the Service by its name, or add a rule for the pods of the Service to the spec"
+                "let the client call the Service by its name, or add a rule for the pods of the Service to the spec".into()
             }
-            Self::IsEntity => "allow it without a flag, which writes an extended rule",
+            Self::IsEntity => "allow it without a flag, which writes an extended rule".into(),
             Self::NoName { .. } => {
-                "allow it with --cidr; only Cilium and the provider node report names, once you turn them on with export --dns-proxy or nodeAgent.dnsNames"
+                "allow it with --cidr; only Cilium and the provider node report names, once you turn them on with export --dns-proxy or nodeAgent.dnsNames".into()
             }
-            Self::NoPort { .. } => "write the rule into the spec by hand, with its port",
-            Self::NoAddress { .. } => "find out its network, and allow that with --cidr",
+            Self::NoPort { .. } => "write the rule into the spec by hand, with its port".into(),
+            Self::NoAddress { .. } => "find out its network, and allow that with --cidr".into(),
             Self::NoSelector { .. } => {
-                "give the pods a label that does not change and let them connect again, or write the rule by hand"
+                "give the pods a label that does not change and let them connect again, or write the rule by hand".into()
             }
             Self::NoIdentity { .. } => {
-                "bring the peer into the mesh and learn again, or allow its port for everyone with --any"
+                "bring the peer into the mesh and learn again, or allow its port for everyone with --any".into()
             }
-            Self::IsSuggestion { .. } => "accept the suggestion as a range, or leave the list",
-            Self::NoSuggestion { .. } => "allow it as a peer, as addresses, as a CIDR, or as any",
+            Self::IsSuggestion { .. } => "accept the suggestion as a range, or leave the list".into(),
+            Self::NoSuggestion { .. } => "allow it as a peer, as addresses, as a CIDR, or as any".into(),
             Self::OutsideBlocks { .. } => {
-                "give a wider CIDR or more of them, or allow the addresses themselves"
+                "give a wider CIDR or more of them, or allow the addresses themselves".into()
             }
-            Self::NameOfClient | Self::LeftOut { .. } => "allow it as addresses, or as a CIDR",
-            Self::NamesIdentities => "allow it as a peer, or its port for everyone with --any",
-            Self::DeniedElsewhere { .. } => "change that policy; status.violations names it",
-            Self::NoDirection => "set spec.direction",
+            Self::NameOfClient | Self::LeftOut { .. } => "allow it as addresses, or as a CIDR".into(),
+            Self::NamesIdentities => "allow it as a peer, or its port for everyone with --any".into(),
+            Self::DeniedElsewhere { .. } => "change that policy; status.violations names it".into(),
+            Self::NoDirection => "set spec.direction".into(),
             Self::AmbiguousRule { .. } | Self::WiderRule { .. } | Self::NoRanges => {
-                "edit the spec by hand"
+                "edit the spec by hand".into()
             }
-            Self::UnknownPeer { .. } => "use kubectl netenf rollback, or edit the spec by hand",
-            Self::SelectsPods { .. } => "give a port or a port range",
+            Self::UnknownPeer { .. } => advice!["use ", Subcommand::Rollback, ", or edit the spec by hand"],
+            Self::SelectsPods { .. } => "give a port or a port range".into(),
             Self::UnknownRule { .. } | Self::AlreadyRefused { .. } => {
-                "kubectl netenf get -o yaml shows the rules in status.rules"
+                advice![Subcommand::Get.with(["-o", "yaml"]), " shows the rules in status.rules"]
             }
-            Self::AlreadyAcknowledged { .. } => "status.acknowledgedViolations shows the reason",
+            Self::AlreadyAcknowledged { .. } => "status.acknowledgedViolations shows the reason".into(),
             Self::LongReason { .. } | Self::NoteLimit { .. } => {
-                "shorten it, or link to a longer text"
+                "shorten it, or link to a longer text".into()
             }
-            Self::OtherKind { .. } => "promote or demote first, then roll back",
+            Self::OtherKind { .. } => "promote or demote first, then roll back".into(),
             Self::OtherBackend { .. } | Self::OtherObject { .. } => {
-                "choose another revision; kubectl netenf history lists them"
+                advice!["choose another revision; ", Subcommand::History, " lists them"]
             }
         }
     }

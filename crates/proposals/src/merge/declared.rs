@@ -21,7 +21,7 @@ use crate::backend::network_policy::{all_pods_peer, block_peer, pod_peer};
 use crate::backend::rule::{self, Rule};
 use crate::backend::{Body, BodyMut, extended};
 use crate::condition::SELECTOR_INFERRED;
-use crate::lifecycle::peer::{address_blocks, is_same_peer, seen_note};
+use crate::lifecycle::peer::{address_blocks, is_for_peer};
 use crate::lifecycle::port_of;
 use crate::policy_body::PolicyBody;
 use crate::render::{evidence_key, has_same_peer_key, learned_direction};
@@ -331,8 +331,7 @@ fn replace_items(
     status::remove_allowed(body, rules, &mut new);
     new.retain(|item| {
         !rules.iter().any(|rule| {
-            let is_for_item =
-                is_same_peer(&rule.peer, &item.peer) || rule.notes.contains(&seen_note(&item.peer));
+            let is_for_item = is_for_peer(rule, &item.peer);
             is_for_item
                 && rule.provenance == Provenance::Manual
                 && (rule.port, rule.protocol) == (item.port, item.protocol)

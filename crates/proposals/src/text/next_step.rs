@@ -3,14 +3,15 @@
 use std::fmt;
 
 use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
-use netenf_learn::PeerKind;
-use netenf_learn::PeerType;
+use netenf_learn::{Note, PeerKind, PeerType};
 
+use crate::advice;
 use crate::backend::extended;
 use crate::backend::network_policy::host_namespace;
 use crate::convert::port_protocol;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{address_blocks, has_pods};
+use crate::text::{Advice, Command, Subcommand};
 
 /// The label that is suggested for pods without one.
 const NAME_LABEL: &str = "app.kubernetes.io/name";
@@ -20,8 +21,8 @@ const NAME_LABEL: &str = "app.kubernetes.io/name";
 pub struct NextStep {
     /// What to do, in plain words. It leads to the command.
     pub advice: String,
-    /// The arguments after `kubectl netenf`. A word in capitals is for the person to fill in.
-    pub command: String,
+    /// The command.
+    pub command: Command,
     /// Whether the object alone has all that a rule for the item needs.
     pub can_allow: bool,
     /// Whether a rule for a network can allow the item.
@@ -37,9 +38,9 @@ impl NextStep {
             && item.port.is_some()
             && port_protocol(item.protocol).is_some()
             && !is_client_of_node_port;
-        let allow = |advice: &str, flags: &str| Self {
+        let allow = |advice: &str, flags: &[&str]| Self {
             advice: advice.to_owned(),
-            command: format!("allow {}{flags}", item.id),
+            command: Subcommand::Allow.with([&item.id]).with(flags),
             can_allow: flags.is_empty(),
             takes_networks,
         };
@@ -47,10 +48,9 @@ impl NextStep {
             let key = object.key();
             return Self {
                 advice: format!("{change}. To protect without a rule for it"),
-                command: format!(
-                    "promote {} -n {} --protect --accept-uncovered {}",
-                    key.name, key.namespace, item.id
-                ),
+                command: Subcommand::Promote
+                    .with([&key.name, "--protect", "--accept-uncovered", &item.id])
+                    .in_namespace(&key.namespace),
                 can_allow: false,
                 takes_networks,
             };
@@ -58,20 +58,21 @@ impl NextStep {
         let peer = &item.peer;
         if object.capabilities().peers == PeerKind::Identity {
             return match peer.identity {
-                Some(_) => allow("if it is needed, allow its mesh identity", ""),
-                None => {
-                    allow("add the caller to the mesh, or open the port to every caller", " --any")
-                }
+                Some(_) => allow("if it is needed, allow its mesh identity", &[]),
+                None => allow(
+                    "add the caller to the mesh, or open the port to every caller",
+                    &["--any"],
+                ),
             };
         }
         if item.reason == UncoveredReason::NodePort {
             return match object.direction() {
                 Some(Direction::Egress) => Self {
                     can_allow: false,
-                    ..allow("allow the node port and the pods behind it", "")
+                    ..allow("allow the node port and the pods behind it", &[])
                 },
                 Some(Direction::Ingress) | None => {
-                    allow("a node port hides its clients, so open the port to everyone", "")
+                    allow("a node port hides its clients, so open the port to everyone", &[])
                 }
             };
         }
@@ -80,48 +81,54 @@ impl NextStep {
             _ => "if it is needed",
         };
         if item.extended_peer.as_ref().is_some_and(|offered| offered.domain_name.is_some()) {
-            let by_name = allow(&format!("{condition}, allow it by its name"), " --name");
+            let by_name = allow(&format!("{condition}, allow it by its name"), &["--name"]);
             return Self { can_allow: true, ..by_name };
         }
         if item.extended_peer.is_some() || extended::of_rule(peer, item.selector.as_ref()).is_some()
         {
-            return allow(&format!("{condition}, allow it by an extended rule"), "");
+            return allow(&format!("{condition}, allow it by an extended rule"), &[]);
         }
         if let Some(namespace) = host_namespace(peer, item.selector.as_ref()) {
             return allow(
                 &format!("{condition}, allow all nodes by the namespace {namespace}"),
-                "",
+                &[],
             );
         }
         if has_pods(peer) {
             return Self {
                 can_allow: item.selector.is_some(),
-                ..allow(pods_advice(item.reason), "")
+                ..allow(pods_advice(item.reason), &[])
             };
         }
         if PeerType::from(&peer.kind) != PeerType::Network && !address_blocks(peer).is_empty() {
-            return allow(address_advice(item.reason), "");
+            return allow(address_advice(item.reason), &[]);
         }
         match (PeerType::from(&peer.kind), peer.name.as_deref()) {
             (PeerType::Network, Some("pub")) => {
-                allow("the source hides the address, so allow all public ones", " --any")
+                allow("the source hides the address, so allow all public ones", &["--any"])
             }
             _ => allow(
                 "its address is not known, so allow the network that it is in",
-                " --cidr NETWORK",
+                &["--cidr", "NETWORK"],
             ),
         }
     }
 
     /// Whether it allows the item by its domain name.
     pub fn is_by_name(&self) -> bool {
-        self.command.ends_with(" --name")
+        self.command.has("--name")
     }
 }
 
 impl fmt::Display for NextStep {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}: kubectl netenf {}", self.advice, self.command)
+        Advice::from(self.clone()).fmt(formatter)
+    }
+}
+
+impl From<NextStep> for Advice {
+    fn from(step: NextStep) -> Self {
+        advice![step.advice, ": ", step.command]
     }
 }
 
@@ -145,18 +152,13 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
             item.protocol
         ));
     }
-    if item.notes.iter().any(|note| note == netenf_learn::mesh::SERVER_OUTSIDE_NOTE) {
+    if Note::ServerOutsideMesh.is_among(&item.notes) {
         return Some("add the server to the mesh, and learn again".to_owned());
     }
     if item.port.is_none() {
         return Some(format!("its port is not known: add a rule with the port to {rules}"));
     }
-    if item.extended_peer.is_none()
-        && item
-            .notes
-            .iter()
-            .any(|note| netenf_learn::proposal::UNMATCHED_NOTES.contains(&note.as_str()))
-    {
+    if item.extended_peer.is_none() && Note::UnmatchedNode.is_among(&item.notes) {
         return Some(
             "no address matches it: if it is needed, allow it in a policy of the network plugin"
                 .to_owned(),

@@ -4,9 +4,19 @@ use netenf_api::Violation;
 use netenf_learn::wording::list_some;
 
 use super::{peer, port_name};
+use crate::advice;
+use crate::text::{Advice, Subcommand};
 
 /// What a person can do about unexpected denials.
-pub const UNEXPECTED_DENIAL_HINT: &str = "kubectl netenf demote POLICY ends the blocking; compare the rule with kubectl netenf flows --verdict denied, correct it, and then run kubectl netenf ack ID --reason TEXT";
+pub fn unexpected_denial_hint() -> Advice {
+    advice![
+        Subcommand::Demote.with(["POLICY"]),
+        " ends the blocking; compare the rule with ",
+        Subcommand::Flows.with(["--verdict", "denied"]),
+        ", correct it, and then run ",
+        Subcommand::Ack.with(["ID", "--reason", "TEXT"])
+    ]
+}
 
 /// One sentence about the unexpected denials among `violations`; `None` if there are none.
 pub fn describe_unexpected_denials<'a>(

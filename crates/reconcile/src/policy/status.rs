@@ -8,7 +8,7 @@ use crate::condition::{ConditionStatus, ConditionUpdate};
 use netenf_objects::enforcer::{Enforcer, resource_version};
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::native_policy::NativePolicy;
-use netenf_proposals::text::{UNEXPECTED_DENIAL_HINT, describe_unexpected_denials};
+use netenf_proposals::text::{describe_unexpected_denials, unexpected_denial_hint};
 
 /// All conditions of the policy. `is_written` says that the stored native policy needs no change.
 pub(super) fn conditions(
@@ -30,7 +30,11 @@ pub(super) fn degraded(violations: &[Violation]) -> Option<ConditionUpdate> {
         type_: ConditionType::Degraded,
         status: ConditionStatus::True,
         reason: ConditionReason::UnexpectedDenials,
-        message: format!("{}; {UNEXPECTED_DENIAL_HINT}", describe_unexpected_denials(violations)?),
+        message: format!(
+            "{}; {}",
+            describe_unexpected_denials(violations)?,
+            unexpected_denial_hint()
+        ),
     })
 }
 

@@ -207,7 +207,8 @@ fn check_names(object: &Resource, line: usize) -> Result<(), Problem> {
         let next_step = "add metadata.namespace".to_owned();
         return Err(problem(line, format!("{name} has no namespace"), next_step));
     }
-    name::check(&object.key()).map_err(|error| problem(line, error.to_string(), error.next_step()))
+    name::check(&object.key())
+        .map_err(|error| problem(line, error.to_string(), error.next_step().to_string()))
 }
 
 /// The paths of the fields that `raw` has and `object` does not.

@@ -5,7 +5,8 @@ use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, Layer, PodEndpoint, Transport};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_proposals::render;
+use netenf_proposals::text::{Advice, Subcommand};
+use netenf_proposals::{advice, render};
 
 /// The ID, peer, protocol and port of each violation and uncovered item.
 fn entries(object: &Resource) -> impl Iterator<Item = (&str, &PeerRef, (Protocol, Option<u16>))> {
@@ -24,7 +25,7 @@ pub(super) fn next_step<'a>(
     object: &Resource,
     id: &str,
     mut objects: impl Iterator<Item = &'a Resource>,
-) -> Option<String> {
+) -> Option<Advice> {
     let (_, peer, (protocol, port)) = entries(object).find(|entry| entry.0 == id)?;
     let other =
         objects.find(|other| is_for(other, peer) && other.direction() != object.direction())?;
@@ -32,10 +33,8 @@ pub(super) fn next_step<'a>(
     let same = entries(other)
         .find(|(_, peer, transport)| is_for(object, peer) && *transport == (protocol, port));
     if let Some((same, ..)) = same {
-        return Some(format!(
-            "the {key} has no rule for it either; run kubectl netenf allow {same} -n {}",
-            key.namespace
-        ));
+        let command = Subcommand::Allow.with([same]).in_namespace(&key.namespace);
+        return Some(advice![format!("the {key} has no rule for it either; run "), command]);
     }
     // A proposal learns it with the next connection.
     other.as_policy()?;
@@ -46,7 +45,7 @@ pub(super) fn next_step<'a>(
     let is_allowed =
         model.allows(render::learned_direction(other.direction()?), &Endpoint::Pod(pod), transport);
     (!is_allowed).then(|| {
-        format!("the {key} may deny it too; look for a new violation after the next attempt")
+        format!("the {key} may deny it too; look for a new violation after the next attempt").into()
     })
 }
 

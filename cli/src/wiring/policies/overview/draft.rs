@@ -16,6 +16,8 @@ use netenf_objects::object::{Diagnostic, PolicyDocument};
 use netenf_objects::{Index, Object};
 use netenf_overview::draft::Drafted;
 use netenf_policy::{Endpoint, PodEndpoint, PolicyObject};
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use serde_json::Value;
 
 use super::{Inventory, repeated};
@@ -97,9 +99,10 @@ impl Inventory {
                     return Err(CommandError::usage(
                         "--draft has a proposal, which decides nothing",
                     )
-                    .with_hint(
-                        "see what proposals would deny with kubectl netenf diff --against-traffic",
-                    ));
+                    .with_hint(advice![
+                        "see what proposals would deny with ",
+                        Subcommand::Diff.with(["--against-traffic"])
+                    ]));
                 }
                 _ => {}
             }

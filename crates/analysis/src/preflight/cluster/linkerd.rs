@@ -29,7 +29,7 @@ impl ClusterChecks<'_> {
         details.extend(self.denied_control_plane(policy, control_plane));
         let check = warning(CheckName::Linkerd, "ports that Linkerd needs and lacks", details)?;
         let hint = "add the ports to the policy, or accept with --accept linkerd".to_owned();
-        Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+        Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
     }
 
     fn denied_control_plane(&self, policy: &Policy, namespace: &Arc<str>) -> Vec<String> {

@@ -44,7 +44,7 @@ fn a_rule_must_reach_the_clusters_dns(#[case] rule: String, #[case] is_allowed: 
     let found = check_rule(DNS, &rule);
     assert_eq!(found.result == CheckResult::Pass, is_allowed, "{found:?}");
     let hint = "allow UDP and TCP port 5353 to the DNS pods in the namespace kube-system, or accept with --accept dns";
-    assert_eq!(found.hint.as_deref(), (!is_allowed).then_some(hint));
+    assert_eq!(found.hint.map(|hint| hint.to_string()).as_deref(), (!is_allowed).then_some(hint));
 }
 
 #[rstest]
@@ -70,7 +70,7 @@ fn a_rule_must_reach_the_cache_on_the_nodes(
     };
     let found = check_rule(&format!("{DNS}---\n{set}"), &rule);
     assert_eq!(found.result == CheckResult::Pass, passes, "{found:?}");
-    let hint = found.hint.unwrap_or_default();
+    let hint = found.hint.unwrap_or_default().to_string();
     assert_eq!(listed.split(',').all(|address| hint.contains(address)), !passes);
 }
 
@@ -119,7 +119,7 @@ fn check_with_resolvers(objects: &str, resolvers: &str, rule: &str) -> Check {
         dns: index.dns().as_ref(),
         egress: None,
         cluster_state: &["state.yaml".to_owned()],
-        other_flags: "",
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,

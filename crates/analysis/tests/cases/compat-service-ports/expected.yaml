@@ -49,11 +49,12 @@ status:
       matchLabels:
         app: web
     provenance: observed
-    count: 1
+    count: 2
     firstSeen: "2026-09-01T10:00:00Z"
     lastSeen: "2026-09-01T10:00:00Z"
     services:
     - svc/api:80
+    - svc/api:81
   uncoveredCount: 0
   learnedSince: "2026-09-01T10:00:00Z"
   lastNewRule: "2026-09-01T10:00:00Z"
@@ -84,8 +85,6 @@ spec:
           matchLabels:
             k8s-app: kube-dns
     - ports:
-      - port: 80
-        protocol: TCP
       - port: 8080
         protocol: TCP
       to:
@@ -95,6 +94,12 @@ spec:
         podSelector:
           matchLabels:
             app: api
+    - ports:
+      - port: 81
+        protocol: TCP
+      to:
+      - ipBlock:
+          cidr: 10.96.0.80/32
     podSelector:
       matchLabels:
         app: web
@@ -116,34 +121,18 @@ status:
       kind: Deployment
       namespace: shop
       name: api
-    port: 80
-    protocol: TCP
-    selector:
-      matchLabels:
-        app: api
-    provenance: infrastructure
-    count: 1
-    firstSeen: "2026-09-01T10:00:00Z"
-    lastSeen: "2026-09-01T10:00:00Z"
-    services:
-    - svc/api:80
-    notes:
-    - "compat: the network plugin checks the service's own port too"
-  - peer:
-      kind: Deployment
-      namespace: shop
-      name: api
     port: 8080
     protocol: TCP
     selector:
       matchLabels:
         app: api
     provenance: observed
-    count: 1
+    count: 2
     firstSeen: "2026-09-01T10:00:00Z"
     lastSeen: "2026-09-01T10:00:00Z"
     services:
     - svc/api:80
+    - svc/api:81
   - peer:
       kind: Dns
       namespace: kube-system
@@ -164,9 +153,18 @@ status:
         k8s-app: kube-dns
     provenance: infrastructure
     count: 0
+  - peer:
+      kind: External
+      address: "10.96.0.80"
+    port: 81
+    protocol: TCP
+    provenance: infrastructure
+    count: 0
+    notes:
+    - "compat: only a rule for its address opens this port of the Service"
   uncoveredCount: 0
   learnedSince: "2026-09-01T10:00:00Z"
   lastNewRule: "2026-09-01T10:00:00Z"
 ---
 # not in any proposal
-funnel: {received: 1, learned: 1, skipped: {}, uncovered: 0, violations: 0, errors: 0, lost: 0}
+funnel: {received: 2, learned: 2, skipped: {}, uncovered: 0, violations: 0, errors: 0, lost: 0}

@@ -87,8 +87,8 @@ fn network_policies_see_the_pods_of_a_waypoint(
 }
 
 #[rstest]
-#[case::before_translation("aws-node", 8080, "web svc/api:80 deny, web api:8080 allow")]
-#[case::port_of_service("aws-node", 80, "web svc/api:80 allow, web api:8080 deny")]
+#[case::port_of_pod("aws-node", 8080, "web svc/api:80 allow, web api:8080 allow")]
+#[case::port_of_service("aws-node", 80, "web svc/api:80 deny, web api:8080 deny")]
 #[case::after_translation("calico-node", 80, "web svc/api:80 deny")]
 #[case::hairpin_restricted("calico-node", 1, "api svc/api:80 deny, api api:8080 allow")]
 #[case::hairpin_allowed("calico-node", 8080, "api svc/api:80 allow")]

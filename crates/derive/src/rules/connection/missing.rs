@@ -38,10 +38,11 @@ pub(super) fn report(
             continue;
         }
         let message = format!(
-            "the address in {} gets no rule, since {name} is not in the manifests; add it, or an intent",
+            "the address in {} gets no rule, since {name} is not in the manifests",
             missing.variable
         );
-        let finding = Finding::new(FindingKind::Unreadable, &own, message).about(missing.variable);
+        let finding = Finding::new(FindingKind::Unreadable, &own, message)
+            .about(missing.variable, "add it, or an intent");
         let evidence = Evidence::new(Rule::Address, workload.document, &missing.path);
         compiler.add_gap(
             &own,
@@ -54,8 +55,11 @@ pub(super) fn report(
     if !others.is_empty() {
         let names = Vec::from_iter(others).join(", ");
         let message = format!(
-            "it reads what is not in the manifests, so addresses there get no rule: {names}; add it, or declare them in an intent"
+            "it reads what is not in the manifests, so addresses there get no rule: {names}"
         );
-        compiler.findings.insert(Finding::new(FindingKind::Unreadable, own, message).about(names));
+        compiler.findings.insert(
+            Finding::new(FindingKind::Unreadable, own, message)
+                .about(names, "add it, or declare them in an intent"),
+        );
     }
 }

@@ -34,11 +34,12 @@ pub(super) fn add(
     let names_server = key.words().len() > 1 && !key.has_word("node") && key.words()[0] != "host";
     if names_server && key.is_certainly_address() && !reader.inserted.contains(&setting.key) {
         let message = format!(
-            "{} is the address of its node and has no port ({}); declare nodes or the agent there in an intent",
+            "{} is the address of its node and has no port ({})",
             address.key,
             evidence.place()
         );
-        let finding = Finding::new(FindingKind::Undeclared, &own, message).about(&address.key);
+        let finding = Finding::new(FindingKind::Undeclared, &own, message)
+            .about(&address.key, "declare nodes or the agent there in an intent");
         compiler.add_gap(&own, Unknown::Host(address.key.clone()), None, &evidence, finding);
     }
 }

@@ -48,14 +48,15 @@ pub(super) fn add<'a>(
         && evidence.confidence != Confidence::Hint
     {
         let message = format!(
-            "{} has no port, so all ports of {} are allowed ({}); add the port to narrow that",
+            "{} has no port, so all ports of {} are allowed ({})",
             evidence.matched,
             service.describe(),
             evidence.place()
         );
-        compiler
-            .findings
-            .insert(Finding::new(FindingKind::Broad, &source, message).about(&evidence.matched));
+        compiler.findings.insert(
+            Finding::new(FindingKind::Broad, &source, message)
+                .about(&evidence.matched, "add the port to narrow that"),
+        );
     }
     let choice = |number: &u16| match address.protocol() {
         Protocol::Udp => PortChoice::Exact(Port::new(Protocol::Udp, *number)),

@@ -18,7 +18,7 @@ use crate::totals::EdgeKey;
 type Endpoints = HashMap<u32, Arc<ObservedEndpoint>, RandomState>;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// The working edges that are listed, sorted.
+    /// The listed edges that work, or that a policy may have dropped unseen; sorted.
     pub(in crate::proposal_builder) fn observed_edges(
         &self,
         assignments: &Assignments,
@@ -48,7 +48,9 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         endpoints: &mut Endpoints,
     ) -> Option<ObservedEdge> {
         let TrafficEntry::Edge(key, edge) = self.entry(entry) else { return None };
-        if self.states[entry as usize] != EdgeState::Working {
+        if self.states[entry as usize] != EdgeState::Working
+            && !self.merged.has_only_failed(edge, self.learner)
+        {
             return None;
         }
         let mut endpoint = |identity: u32| {

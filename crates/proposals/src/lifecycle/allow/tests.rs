@@ -87,7 +87,7 @@ fn refuses_what_cannot_be_a_rule(
     #[case] expected: RefusalReason,
 ) {
     assert_eq!(refused(proposal(), id, &scope), expected);
-    assert!(!expected.next_step().is_empty() && !expected.to_string().ends_with('.'));
+    assert!(!expected.next_step().to_string().is_empty() && !expected.to_string().ends_with('.'));
 }
 
 /// Goldmane reports a private network without an address.

@@ -94,7 +94,7 @@ fn a_refusal_names_object_cause_and_next_step() {
         refusal.to_string(),
         "cannot promote proposal shop/deployment-web-egress: a policy with this name already exists"
     );
-    assert!(refusal.next_step().contains("diff"));
+    assert!(refusal.next_step().to_string().contains("diff"));
 }
 
 #[test]

@@ -3,6 +3,7 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::lifecycle::{AllowScope, Selection, ServerBehindPort, accept_uncovered, allow};
+use crate::text::Place;
 
 fn object(direction: &str, item: &Value) -> Resource {
     let body = json!({"podSelector": {"matchLabels": {"app": "web"}}, "policyTypes": [direction]});
@@ -59,7 +60,7 @@ fn items(reason: UncoveredReason) -> Vec<Value> {
 /// Does what the command does, with the pods behind a node port that the store would find.
 fn run(object: &Resource, command: &str) -> Resource {
     let scope = match command.split(' ').collect::<Vec<_>>()[..] {
-        ["promote", "web", "-n", "shop", "--protect", "--accept-uncovered", id] => {
+        ["promote", "web", "--protect", "--accept-uncovered", id, "-n", "shop"] => {
             return accept_uncovered(object, Selection::Ids(&[id.to_owned()])).unwrap();
         }
         ["allow", "u1234", "--any"] => AllowScope::Any { except: Vec::new() },
@@ -88,7 +89,7 @@ fn the_command_for_every_reason_decides_its_item(#[values("Ingress", "Egress")] 
             item["protocol"] = json!(item["protocol"].as_str().unwrap_or("TCP"));
             let object = object(direction, &item);
             let step = NextStep::of(&object, &object.uncovered()[0]);
-            let decided = run(&object, &step.command);
+            let decided = run(&object, &step.command.words(&Place::default()).join(" "));
             assert!(decided.uncovered().iter().all(|item| item.accepted), "{item}: {step}");
             let alone = allow(&object, "u1234", &AllowScope::narrowest(&object, "u1234"));
             assert_eq!(step.can_allow, alone.is_ok(), "{item}: {step}");

@@ -118,7 +118,7 @@ fn the_error_names_files_that_cannot_be_restored() {
     let error = store.apply(&batch).unwrap_err();
     assert!(matches!(error, StoreError::NotRestored { .. }), "{error}");
     assert!(error.to_string().contains("shop/web.policy.yaml"), "{error}");
-    assert!(error.next_step().contains("git status"));
+    assert!(error.next_step().to_string().contains("git status"));
     let listing = folder.open().list(Scope::All).unwrap();
     assert_eq!(listing.objects.len(), 3, "{listing:?}");
 }
@@ -132,7 +132,7 @@ fn a_read_only_file_system_is_reported() {
     store.set_hook(Arc::new(|_, _| Err(io::ErrorKind::ReadOnlyFilesystem.into())));
     let error = store.apply(&batch).unwrap_err();
     assert!(error.to_string().starts_with("cannot "), "{error}");
-    assert!(error.next_step().contains("writable"), "{}", error.next_step());
+    assert!(error.next_step().to_string().contains("writable"), "{}", error.next_step());
     assert_eq!(stored_files(&folder), before);
 }
 

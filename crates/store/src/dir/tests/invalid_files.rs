@@ -267,7 +267,7 @@ fn reports_a_missing_folder() {
 fn the_error_has_a_hint() {
     let folder = Folder::new();
     let error = DirStore::open(folder.join("none")).unwrap_err();
-    assert!(error.next_step().contains("--dir"), "{}", error.next_step());
+    assert!(error.next_step().to_string().contains("--dir"), "{}", error.next_step());
 }
 
 #[test]

@@ -20,7 +20,7 @@ fn the_error_names_the_process_that_holds_the_lock() {
     let message = error.to_string();
     let expected = format!("is locked by process {} (kubectl netenf test)", std::process::id());
     assert!(message.contains(".netenf/lock") && message.ends_with(&expected), "{message}");
-    assert!(error.next_step().contains("wait"));
+    assert!(error.next_step().to_string().contains("wait"));
     drop(first);
     folder.lock();
     assert_eq!(folder.read(".netenf/lock"), "", "the lock file names no holder");

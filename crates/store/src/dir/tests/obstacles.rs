@@ -175,7 +175,7 @@ fn rejects_a_state_folder_that_is_a_link(#[case] target: &str) {
     symlink(target, folder.join(".netenf")).unwrap();
     let error = DirStore::lock(folder.path(), writer()).unwrap_err();
     assert!(matches!(error, StoreError::Link { .. }), "{error}");
-    assert!(error.next_step().contains("remove the link"), "{}", error.next_step());
+    assert!(error.next_step().to_string().contains("remove the link"), "{}", error.next_step());
     assert_eq!(fs::read_dir(folder.join("kept")).unwrap().count(), 0);
 }
 

@@ -13,7 +13,7 @@ use crate::store_view::StoreView;
 
 /// Adds the missing rules for the routes of the rules that `before` lacks, and returns a line about
 /// each. `None` if no route is known.
-pub(super) fn complete<S: StoreView>(
+pub(crate) fn complete<S: StoreView>(
     store: &S,
     before: &Resource,
     object: &mut Resource,

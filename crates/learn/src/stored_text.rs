@@ -1,0 +1,71 @@
+//! The one reader of the sentences that releases have stored: notes, gaps and exceeded limits.
+
+use crate::GapKind;
+use crate::mesh::{SERVER_OUTSIDE_NOTE, Tunnel};
+use crate::proposal::{LimitKind, UNMATCHED_NOTES};
+use crate::wording::pluralize;
+
+/// A note on a rule or an uncovered item that decisions depend on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Note<'a> {
+    /// The connection arrives through this tunnel.
+    Tunnel(Tunnel),
+    /// No policy of the mesh is enforced for the server.
+    ServerOutsideMesh,
+    /// The peer is a node that no address matches.
+    UnmatchedNode,
+    /// The rule was added for the peer with this name.
+    Seen(&'a str),
+}
+
+impl<'a> Note<'a> {
+    /// Reads stored notes, and skips those that are only for people.
+    pub fn all(notes: &'a [String]) -> impl Iterator<Item = Self> {
+        notes.iter().filter_map(|note| match note.split_once(": ") {
+            _ if note == SERVER_OUTSIDE_NOTE => Some(Self::ServerOutsideMesh),
+            _ if UNMATCHED_NOTES.contains(&note.as_str()) => Some(Self::UnmatchedNode),
+            Some(("Istio ambient", _)) => Some(Self::Tunnel(Tunnel::Ambient)),
+            Some(("Linkerd", _)) => Some(Self::Tunnel(Tunnel::Linkerd)),
+            Some(("seen", peer)) => Some(Self::Seen(peer)),
+            Some(_) | None => None,
+        })
+    }
+
+    /// Whether one of the stored notes says this.
+    pub fn is_among(self, notes: &'a [String]) -> bool {
+        Self::all(notes).any(|note| note == self)
+    }
+
+    /// The tunnel that it is about.
+    pub const fn tunnel(self) -> Option<Tunnel> {
+        if let Self::Tunnel(tunnel) = self { Some(tunnel) } else { None }
+    }
+}
+
+impl<'a> GapKind<'a> {
+    /// Reads the reason of a stored gap.
+    pub fn of(reason: &'a str) -> Self {
+        match reason.split_once(": ") {
+            Some(("Interrupted", _)) => Self::Interrupted,
+            Some(("Incomplete", omission)) => Self::Incomplete(omission),
+            Some(("Silent", _)) => Self::Silent,
+            Some(("Unreported", _)) => Self::Unreported,
+            Some(_) | None => Self::Reported,
+        }
+    }
+}
+
+impl LimitKind {
+    /// The limit that a message is about, whatever its numbers.
+    pub fn of_message(message: &str) -> Option<Self> {
+        let (counted, _) = message.split_once(" over the limit of ")?;
+        let number = counted.split_once(' ')?.0.parse().ok()?;
+        Self::ALL.into_iter().find(|kind| match kind.words() {
+            (noun, "") => counted == pluralize(number, noun),
+            (_, rest) => counted.ends_with(rest),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;
