@@ -1127,7 +1127,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered secrets" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered secrets blocked" -- "${cur}"))
                     return 0
                     ;;
                 --settle)
@@ -6487,7 +6487,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients" -- "${cur}"))
                     return 0
                     ;;
                 --accept-uncovered)
@@ -6724,7 +6724,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)

@@ -497,14 +497,15 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internal-clients -d 'Who may use internal load balancers' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium and without an agent, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium, with Istio\'s agent and without any, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
 replaced\t'A policy of the same name has rules that the derived one lacks'
 isolated\t'Default-deny blocks pods that get no rules'
 uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
 unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
-secrets\t'The chart generates new values for Secrets that exist'"
+secrets\t'The chart generates new values for Secrets that exist'
+blocked\t'The derived policies deny a connection that they were written for'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -906,7 +907,8 @@ blocked\t''
 unattributed\t''
 source\t''
 restart\t''
-unverified\t''"
+unverified\t''
+clients\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
@@ -1238,7 +1240,8 @@ blocked\t''
 unattributed\t''
 source\t''
 restart\t''
-unverified\t''"
+unverified\t''
+clients\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F

@@ -430,14 +430,15 @@ cluster\:"All pods"))' \
 '*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
 '*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
-'--form=[Kind of policies; by default native for Cilium and without an agent, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
+'--form=[Kind of policies; by default native for Cilium, with Istio'\''s agent and without any, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"))' \
 '*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
 replaced\:"A policy of the same name has rules that the derived one lacks"
 isolated\:"Default-deny blocks pods that get no rules"
 uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
 unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
-secrets\:"The chart generates new values for Secrets that exist"))' \
+secrets\:"The chart generates new values for Secrets that exist"
+blocked\:"The derived policies deny a connection that they were written for"))' \
 '--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -837,7 +838,7 @@ egress\:"Out of the workload"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
+'*--accept=[Preflight checks to accept if they fail or warn]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients)' \
 '*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
@@ -1166,7 +1167,7 @@ egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--unused-for=[Recorded time without a connection after which a rule is unused]:TIME:_default' \
 '--revert-after=[Let the agent restore the rules of protecting policies after this time, unless you run confirm]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail, as for promote]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified)' \
+'*--accept=[Preflight checks to accept if they fail, as for promote]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients)' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \

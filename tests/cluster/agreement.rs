@@ -264,7 +264,7 @@ fn closing_policy(direction: &str) -> Value {
         (direction.to_lowercase(), json!([{"port": 53, "protocol": "UDP"}, {"port": 53}]));
     json!({
         "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": name, "namespace": "shop"},
-        "spec": {"podSelector": {}, "policyTypes": [direction], name.clone(): [{"ports": dns}]},
+        "spec": {"podSelector": {"matchExpressions": [{"key": "app", "operator": "Exists"}]}, "policyTypes": [direction], name.clone(): [{"ports": dns}]},
     })
 }
 

@@ -11,7 +11,7 @@ use netenf_testkit::benchmark;
 
 use crate::namespace::{Namespace, POLICY, pod};
 use crate::release::{Agent, Release, await_settled};
-use crate::{REPOSITORY, await_equal, kubectl, wait};
+use crate::{REPOSITORY, await_equal, kubectl};
 use curves::{Curve, Sample};
 
 /// The rounds of the short form: two for each third of the curves.

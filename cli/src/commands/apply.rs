@@ -141,7 +141,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     };
     report_leftovers(&derivation, &inputs, &objects);
     let written = [objects.clone(), backend::default_deny_policies(&derivation, language)].concat();
-    let blocked = still_blocked(&derivation, &inputs, &policies, &written);
+    let blocked =
+        still_blocked(&derivation, &inputs, &policies, &written, netenf_api::Mode::Protect);
     recorded::report_preflight(global, &derivation, &objects)?;
     let mut plan = order::plan(&derivation, &inputs.manifests.objects, objects, language);
     if args.scheduling_gates {

@@ -264,7 +264,12 @@ impl Args {
         };
         let form = if store.is_some() { Form::Proposal } else { self.form };
         let objects = form.objects(derivation, inputs, &policies);
-        let blocked = still_blocked(derivation, inputs, &policies, &objects);
+        let mode = if matches!(form, Form::Native | Form::Protect) {
+            Mode::Protect
+        } else {
+            Mode::Monitor
+        };
+        let blocked = still_blocked(derivation, inputs, &policies, &objects, mode);
         let mut exit = if lacks_objects(derivation) || !blocked.is_empty() {
             Exit::Negative
         } else {

@@ -257,6 +257,7 @@ pub(crate) fn still_blocked(
     inputs: &Inputs,
     policies: &[Policy<'_>],
     objects: &[Value],
+    mode: netenf_api::Mode,
 ) -> BTreeSet<String> {
     let parsed = objects
         .iter()
@@ -267,8 +268,12 @@ pub(crate) fn still_blocked(
         ..super::StateArgs::default()
     };
     let written = LoadedPolicies::of(parsed.collect(), referenced_objects(inputs), &state);
-    let blocked =
-        netenf_derive::audit::still_blocked(derivation, policies, &written.for_expected_pods());
+    let blocked = netenf_derive::audit::still_blocked(
+        derivation,
+        policies,
+        &written.for_expected_pods(),
+        mode,
+    );
     blocked.into_iter().map(ToString::to_string).collect()
 }
 

@@ -59,7 +59,7 @@ pub(super) fn load(folder: &Path, given: &StateArgs, reporter: &Reporter) -> Opt
     for path in remembered.cluster_state.iter().map(|path| folder.join(path)) {
         let Some(found) = relative(&path, Path::new(".")) else {
             let text = format!(
-                "the folder was learned with the objects of {}, which is gone",
+                "the folder was learned with the objects of {}, which is gone; name the current file with --cluster-state",
                 path.display()
             );
             reporter.send([Level::Warning.message(text)]);

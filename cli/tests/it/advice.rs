@@ -77,7 +77,8 @@ fn the_review_admits_the_tunnel_address_of_an_allowed_node() {
     let policy =
         environment.run_ok("export deployment-api-ingress -n shop --assume-protect --dir policies");
     assert!(
-        policy.contains("10.244.84.128/32") && run.stderr.contains("also allows"),
+        policy.contains("10.244.247.0/32")
+            && run.stderr.contains("also allows external/10.244.247.0 on"),
         "{run}{policy}"
     );
 }

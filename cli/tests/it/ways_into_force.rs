@@ -73,3 +73,25 @@ fn the_objects_move_with_the_folder_and_are_missed_when_they_are_gone() {
     let run = environment.run(&command);
     assert!(run.stderr.contains("objects.yaml, which is gone"), "{run}");
 }
+
+#[test]
+fn an_emptied_file_stops_the_preflight_and_not_allow() {
+    let environment = Environment::with_proposals();
+    environment.write("state.yaml", "");
+    let run = environment.run("allow uv1v9c5 --dir policies");
+    assert!(run.code == 0 && run.stderr.contains("cannot be read"), "{run}");
+    assert_eq!(environment.run("promote --all -A --protect --dir policies").code, 3);
+}
+
+#[test]
+fn the_hint_for_a_monitor_admits_only_the_scraper() {
+    let environment = with_webhook();
+    let more = "
+- {apiVersion: apps/v1, kind: Deployment, metadata: {name: prometheus, namespace: monitoring}, spec: {selector: {matchLabels: {app: prometheus}}, \
+   template: {metadata: {labels: {app: prometheus}}, spec: {containers: [{name: main, image: quay.io/prometheus/prometheus}]}}}}
+- {apiVersion: monitoring.coreos.com/v1, kind: PodMonitor, metadata: {name: api, namespace: shop}, \
+   spec: {selector: {matchLabels: {app: api}}, podMetricsEndpoints: [{targetPort: 8080}]}}";
+    environment.write("objects.yaml", environment.read("objects.yaml") + more);
+    let run = environment.run(PROTECT);
+    assert!(run.stdout.contains(r#"{"matchLabels":{"app":"prometheus"}}"#), "{run}");
+}

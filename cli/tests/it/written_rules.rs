@@ -123,6 +123,23 @@ fn a_call_that_no_rule_can_allow_is_named() {
     );
 }
 
+#[rstest::rstest]
+#[case::linkerd("annotations: {linkerd.io/inject: enabled}", &["4143", "8086"])]
+#[case::sidecar("labels: {istio-injection: enabled}", &["15012"])]
+#[case::ambient("labels: {istio.io/dataplane-mode: ambient}", &["15008"])]
+fn the_pods_of_an_operator_are_in_the_mesh_of_their_namespace(
+    #[case] mark: &str,
+    #[case] ports: &[&str],
+) {
+    let manifests = format!(
+        "{{apiVersion: v1, kind: Namespace, metadata: {{name: shop, {mark}}}}}\n---\n\
+         {{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {{name: db, namespace: shop}}}}"
+    );
+    let run =
+        Environment::new().run_with_input("derive -f - --enforcer calico", manifests.as_bytes());
+    assert!(run.code == 0 && ports.iter().all(|port| run.stdout.contains(port)), "{run}");
+}
+
 impl Cluster {
     fn write(&self) -> Environment {
         let environment = Environment::with_testdata(&format!("agreement/{}", self.network));

@@ -28,6 +28,7 @@ mod selectors;
 mod stale;
 mod traffic;
 mod unknown_client;
+mod unknown_server;
 mod unseen;
 mod window;
 mod workload;

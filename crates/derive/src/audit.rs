@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_analysis::expected_pods::{ExpectedPods, Prepared};
 use netenf_api::Direction;
 use netenf_learn::cluster_dns;
+use netenf_learn::mesh::LINKERD_LABEL;
 use netenf_objects::NAMESPACE_NAME;
 use netenf_policy::{Endpoint, Labels, PodEndpoint, PodTraits, Protocol, TransportSet};
 
@@ -103,7 +104,13 @@ pub fn still_blocked<'a>(
     derivation: &'a Derivation<'a>,
     derived: &[Policy<'a>],
     written: &ExpectedPods<'_>,
+    mode: netenf_api::Mode,
 ) -> Vec<&'a Edge> {
+    // What cannot be monitored is left out, and reported as that.
+    let left_out = derived
+        .iter()
+        .filter(|policy| mode == netenf_api::Mode::Monitor && policy.target().is_none());
+    let left_out: BTreeSet<_> = left_out.map(|policy| &policy.workload.id).collect();
     let uncovered = derived.iter().flat_map(|policy| &policy.uncovered);
     let uncovered: BTreeSet<_> = uncovered.map(|item| std::ptr::from_ref(item.edge)).collect();
     let has_rules = |edge: &&Edge| {
@@ -117,7 +124,7 @@ pub fn still_blocked<'a>(
         let denied = denials(derivation, written, edge, &mut BTreeMap::new());
         denied.into_iter().flatten().any(|direction| {
             let own = if direction == Direction::Egress { &edge.source } else { &edge.destination };
-            matches!(own, EdgeEnd::Workload(id) if derivation.workloads[id].is_managed)
+            matches!(own, EdgeEnd::Workload(id) if derivation.workloads[id].is_managed && !left_out.contains(id))
         })
     };
     derivation.edges.iter().filter(has_rules).filter(is_blocked).collect()
@@ -208,11 +215,25 @@ pub fn pod(derivation: &Derivation<'_>, workload: &Workload<'_>) -> Endpoint {
     let spec = &workload.template()["spec"];
     let account = spec.text("serviceAccountName").or(spec.text("serviceAccount"));
     let account = spec.is_object().then(|| account.unwrap_or("default").into());
+    let mut pod = any_pod(derivation, &workload.id.namespace, &workload.labels);
+    // No template tells the index about the proxies of an operator's pods.
+    if workload.origin == crate::Origin::Operand && calls_linkerd(derivation, workload) {
+        pod.labels = pod.labels.iter().chain([(LINKERD_LABEL, "linkerd")]).collect();
+    }
     Endpoint::Pod(PodEndpoint {
         ports: ports.collect(),
         traits: PodTraits { account, ..PodTraits::default() },
-        ..any_pod(derivation, &workload.id.namespace, &workload.labels)
+        ..pod
     })
+}
+
+fn calls_linkerd(derivation: &Derivation<'_>, workload: &Workload<'_>) -> bool {
+    let own = derivation
+        .edges
+        .iter()
+        .filter(|edge| matches!(&edge.source, EdgeEnd::Workload(id) if *id == workload.id));
+    own.flat_map(|edge| &edge.evidence)
+        .any(|evidence| evidence.rule == crate::Rule::Sidecar && evidence.matched == "linkerd")
 }
 
 /// What stands for a peer; `None` if that is unknown.

@@ -218,6 +218,14 @@ fn with_running_ends<'a>(
     index: &Index,
 ) -> Vec<Cow<'a, Edge>> {
     let running = |end: &EdgeEnd| {
+        // A monitor is meant for the only scraper that there is.
+        if *end == EdgeEnd::Symbol(Symbol::Monitoring)
+            && certainty(edge) > Certainty::Possible
+            && let [scraper @ EdgeEnd::Workload(id)] = derivation.bind(end)[..]
+            && index.has_workload(id)
+        {
+            return Some(vec![scraper.clone()]);
+        }
         let EdgeEnd::Workload(id) = end else { return None };
         let operand =
             derivation.workloads.get(id).filter(|workload| workload.origin == Origin::Operand)?;

@@ -109,9 +109,14 @@ fn further_rule(allowed: &RuleEvidence, needed: NeededRule) -> Option<RuleEviden
         {
             return None;
         }
-        HopEnd::Address(address) => {
-            (PeerRef { address: Some(address.to_string()), ..PeerRef::default() }, None)
-        }
+        HopEnd::Address(address) => (
+            PeerRef {
+                kind: Some("External".to_owned()),
+                address: Some(address.to_string()),
+                ..PeerRef::default()
+            },
+            None,
+        ),
     };
     let note = needed.detour.map_or_else(
         || "an allowed node calls the pods of other nodes from this address".to_owned(),

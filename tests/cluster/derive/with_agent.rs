@@ -126,9 +126,12 @@ fn apply_names_the_recorded_calls_that_the_manifests_lack() {
 #[test]
 fn nothing_is_written_that_an_agent_for_istio_cannot_enforce() {
     let plane = crate::plane_with_istio();
-    let account = account(&plane);
-    let feed = crate::feed::Feed::new(&account, "lines");
-    let _agent = feed.start_with(&account, "one", &["--backend=istio"]);
+    let flags = [
+        "--provider-name=istio",
+        "--provider-endpoint=127.0.0.1:0",
+        "--provider-tls-mode=insecure",
+    ];
+    let _agent = Agent::start_with(&account(&plane), "one", &flags);
     let shop = Shop::new(plane.admin(), "shop");
     shop.kubectl.wait("the agent names its backend", |it| {
         it.run("get flowsources -A -o=jsonpath={..backend}") == "istio"

@@ -147,7 +147,11 @@ impl StoreView for Session {
         }
         if self.remembered.get().is_none() {
             let index =
-                read_index(&self.or_remembered(&StateArgs::default()), None, None, &self.reporter)?;
+                read_index(&self.or_remembered(&StateArgs::default()), None, None, &self.reporter).unwrap_or_else(|_| {
+// Allowing a connection may end an outage, and works without the objects.
+self.reporter.send([netenf_workflow::Level::Warning.message("these objects cannot be read, so rules for tunnels and Services may be missing; save them again")]);
+Index::default()
+});
             self.remembered.get_or_init(|| index);
         }
         Ok(self.remembered.get().filter(|index| !index.is_empty()))

@@ -170,9 +170,11 @@ impl<'a> ClusterChecks<'a> {
 
     /// Rules for clients outside the cluster whose addresses a Service may hide.
     fn hidden_clients(&self, policy: &Policy) -> Option<Check> {
-        let blocks = policy.ingress.iter().flatten().flat_map(blocks).map(|(block, _)| block);
-        let blocks: Vec<String> =
-            blocks.filter(|block| block.prefix_len() > 0).map(ToString::to_string).collect();
+        let blocks = policy.ingress.iter().flatten().flat_map(blocks);
+        let blocks: Vec<String> = blocks
+            .filter(|(block, except)| block.prefix_len() > 0 || !except.is_empty())
+            .map(|(block, _)| block.to_string())
+            .collect();
         // If the addresses of the nodes are known, their calls are evaluated instead.
         if blocks.is_empty() || self.index.has_node_tunnels() {
             return None;
@@ -234,6 +236,12 @@ impl<'a> ClusterChecks<'a> {
                     return false;
                 }
                 let others = self.meshed_pods_of(*side, peer);
+                // Pods outside the mesh, such as an ingress controller, use no tunnel.
+                if others.endpoints.is_empty()
+                    && matches!(peer, Peer::Pods(set) if !self.pods_of(set).is_empty())
+                {
+                    return false;
+                }
                 let ends = side.subject_and_peer(&own.endpoints[..], &others.endpoints).into();
                 !needs_no_tunnel(self.index, rule, ends)
                     && !self.is_open(*side, &own, &others, port)

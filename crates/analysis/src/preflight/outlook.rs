@@ -20,6 +20,7 @@ use super::expected::{
 };
 use super::open::OtherPolicies;
 use super::unknown_client::UnknownClients;
+use super::unknown_server::UnknownApiServer;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
 use crate::connection::sidecar::{ControlPlane, ControlPlanes};
@@ -42,6 +43,7 @@ pub struct Outlook<'a> {
     ingress: Reachability,
     recorded: RecordedEnds<'a>,
     unknown_clients: UnknownClients<'a>,
+    unknown_api_server: UnknownApiServer,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
     /// The warnings about lookups that the policies of the DNS pods deny.
@@ -101,6 +103,7 @@ impl<'a> Outlook<'a> {
             ingress: ingress.reach.clone(),
             recorded: RecordedEnds::new(index, traffic.0),
             unknown_clients: UnknownClients::new(index, &all, &ingress.reach, unchecked),
+            unknown_api_server: UnknownApiServer::new(index, traffic.1),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
         };
@@ -182,7 +185,12 @@ impl<'a> Outlook<'a> {
             stale::check(self.index, object, policy),
             self.others.check(policy),
         ];
-        denials.chain(self.unknown_clients.checks(policy)).chain(others).flatten().collect()
+        denials
+            .chain(self.unknown_clients.checks(policy))
+            .chain([self.unknown_api_server.check(policy)])
+            .chain(others)
+            .flatten()
+            .collect()
     }
 
     /// Adds a finding to each promoted policy that denies the connection. If only others deny it,

@@ -205,7 +205,7 @@ pub(super) fn connection(denied: &DeniedTraffic) -> String {
         let peer = render::peer(peer);
         let name = match (peer.name.or(peer.names.into_iter().next()), peer.address) {
             (Some(name), Some(address)) => Some(format!("{name}({address})")),
-            (name, address) => name.or(address),
+            (name, address) => name.or(address).or(peer.kind),
         };
         [peer.namespace, name].into_iter().flatten().collect::<Vec<_>>().join("/")
     };

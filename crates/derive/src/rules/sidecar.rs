@@ -11,13 +11,15 @@ use crate::edge::{Evidence, Rule};
 use crate::json::Fields as _;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
-use crate::workload::Workload;
+use crate::workload::{Origin, Workload};
 
 /// The port on which istiod serves configuration and certificates.
 const ISTIOD_PORT: u16 = 15012;
 
 pub(super) fn add(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>) {
-    if !workload.is_managed || workload.template_path.is_none() {
+    if !workload.is_managed
+        || (workload.template_path.is_none() && workload.origin != Origin::Operand)
+    {
         return;
     }
     let inventory = compiler.inventory;

@@ -57,6 +57,8 @@ const FIREWALL: &str = "{apiVersion: network.openshift.io/v1, kind: EgressNetwor
 const FIREWALL_ELSEWHERE: &str = "{apiVersion: network.openshift.io/v1, kind: EgressNetworkPolicy, metadata: {name: default, namespace: other}}";
 const CLUSTER_WIDE: &str =
     "{apiVersion: crd.antrea.io/v1beta1, kind: ClusterNetworkPolicy, metadata: {name: base}}";
+const NGINX: &str = "{kind: Deployment, metadata: {name: nginx, namespace: edge}, \
+    spec: {selector: {matchLabels: {app: nginx}}, template: {metadata: {labels: {app: nginx}}}}}";
 const BALANCER: &str = "{kind: Service, metadata: {name: web, namespace: shop}, spec: {type: LoadBalancer, selector: {app: web}, ports: [{port: 80}]}}";
 const AMBIENT: &str =
     "{kind: Namespace, metadata: {name: shop, labels: {istio.io/dataplane-mode: ambient}}}";
@@ -94,10 +96,16 @@ const FROM_DB_WITH_TUNNEL: &str =
 
 #[rstest]
 #[case::balancer(BALANCER, FROM_OFFICE, &["clients: shop/web: set externalTrafficPolicy: Local, or allow the nodes besides 203.0.113.0/24"])]
+#[case::balancer_for_public_addresses(BALANCER, "[{from: [{ipBlock: {cidr: 0.0.0.0/0, except: [192.168.0.0/16]}}]}]", &["clients: shop/web: set externalTrafficPolicy: Local, or allow the nodes besides 0.0.0.0/0"])]
 #[case::balancer_for_pods(BALANCER, FROM_DB, &[])]
 #[case::no_balancer("", FROM_OFFICE, &[])]
 #[case::ambient(AMBIENT, FROM_DB, &["ambient: ingress: allow TCP 15008 for the same peers"])]
 #[case::ambient_with_tunnel(AMBIENT, FROM_DB_WITH_TUNNEL, &[])]
+#[case::ambient_from_pods_outside(
+    &format!("{AMBIENT}\n---\n{NGINX}"),
+    "[{from: [{namespaceSelector: {}, podSelector: {matchLabels: {app: nginx}}}], ports: [{port: 80}]}]",
+    &[]
+)]
 #[case::ambient_from_outside(AMBIENT, FROM_OFFICE, &[])]
 fn warns_about_ingress(#[case] more: &str, #[case] rules: &str, #[case] expected: &[&str]) {
     assert_eq!(warnings(more, "web", "Ingress", rules), expected);
