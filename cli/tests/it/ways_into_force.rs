@@ -95,3 +95,14 @@ fn the_hint_for_a_monitor_admits_only_the_scraper() {
     let run = environment.run(PROTECT);
     assert!(run.stdout.contains(r#"{"matchLabels":{"app":"prometheus"}}"#), "{run}");
 }
+
+#[test]
+fn the_command_that_lists_suspended_policies_can_be_pasted() {
+    let environment = with_webhook();
+    environment.run_ok(&format!("{PROTECT} --accept declared"));
+    let run = environment.run("promote --resume statefulset-api-ingress -n shop --dir policies");
+    let command = "get --state suspended -A --dir policies";
+    assert!(run.stderr.contains(&format!("kubectl netenf {command} lists")), "{run}");
+    environment.run_ok("demote --suspend statefulset-api-ingress -n shop --dir policies");
+    assert!(environment.run_ok(command).contains("statefulset-api-ingress"));
+}

@@ -86,8 +86,8 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
         return Err(RequestError::new(
             "no selected policy is suspended",
             advice![
-                Subcommand::Get.with(["--state"]).in_all_namespaces(),
-                " suspended lists those that are"
+                Subcommand::Get.with(["--state", "suspended"]).in_all_namespaces(),
+                " lists those that are"
             ],
         ));
     }
