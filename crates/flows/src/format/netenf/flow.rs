@@ -40,6 +40,10 @@ pub(super) struct Flow {
     dns: Option<Dns>,
     connections: u64,
     connection_key: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    log_cluster: Option<Arc<str>>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_forwarded: bool,
     error: Option<Arc<str>>,
 }
 
@@ -105,6 +109,8 @@ impl From<Observation> for Flow {
             dns: flow.dns.map(Arc::unwrap_or_clone).map(dns),
             connections: flow.connections,
             connection_key: flow.connection_key,
+            log_cluster: flow.log_cluster,
+            is_forwarded: flow.is_forwarded,
             error: flow.error,
         }
     }
@@ -143,8 +149,8 @@ impl From<Flow> for Observation {
             dns: flow.dns.map(|Dns { query, addresses }| DnsAnswer { query, addresses }.into()),
             connections: flow.connections,
             connection_key: flow.connection_key,
-            log_cluster: None,
-            is_forwarded: false,
+            log_cluster: flow.log_cluster,
+            is_forwarded: flow.is_forwarded,
             error: flow.error,
         }
     }
