@@ -150,9 +150,10 @@ fn rejected_names(answer: &Value) -> BTreeSet<String> {
 /// The verdicts of our engine, in the form of the evaluator's. The interpreter must agree.
 fn verdicts(index: &Index, flows: &[Value]) -> Vec<Value> {
     let policies = index.policies_with([]);
-    let (engine, reach) = (Engine::of_policies(policies.clone()), Reachability::new(&policies));
+    let engine = Engine::of_policies(policies.clone());
     let domains = resolved_names();
-    let interpreter = reach.policies().with_domains(&domains, std::time::Duration::ZERO);
+    let interpreter = netenf_policy::Policies::new(policies.iter().map(|policy| &**policy))
+        .with_domains(&domains, std::time::Duration::ZERO);
     let verdict = |flow: &Value| {
         let [source, destination] =
             ["source", "destination"].map(|end| endpoint(index, flow[end].as_str().unwrap()));

@@ -4,6 +4,7 @@
 //! - kubectl runs the plugin.
 //! - kube-network-policies and Cilium give the verdicts that we compare ours with.
 #![expect(clippy::unwrap_used, clippy::panic, reason = "test helpers may panic")]
+#![expect(clippy::disallowed_types, reason = "the engine itself is compared with other evaluators")]
 
 #[path = "../it/candidates.rs"]
 mod candidates;

@@ -6,7 +6,7 @@ use netenf_api::Mode;
 use netenf_objects::Diagnostic;
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
 
-use crate::monitor::{self, DeniedTraffic, MonitoredPolicy};
+use crate::evaluator::monitor::{self, DeniedTraffic, MonitoredPolicy};
 use crate::recorded_traffic::RecordedTraffic;
 
 /// The policies among the stored objects, ready to be evaluated.

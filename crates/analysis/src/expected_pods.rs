@@ -2,19 +2,16 @@
 //!
 //! They get what a mesh and a network plugin would know about them from the cluster's objects.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_objects::Index;
-use netenf_policy::{
-    Direction, Doubt, Endpoint, PodEndpoint, PodTraits, Policy, Protocol, TransportSet,
-};
+use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, PodTraits, Policy, TransportSet};
 
-use crate::connection::{Call, Route, lookup};
+use crate::evaluator::connection::{allows_ports, lookup};
+use crate::evaluator::reachability::Reachability;
+use crate::evaluator::reachability::side::Compiled;
 use crate::preflight::Host;
 use crate::query::QueryContext;
-use crate::reachability::waypoint::Way;
-use crate::reachability::{Answer, EquivalenceClass, Reachability};
 
 /// Policies, and the objects that they refer to.
 #[derive(Debug, Clone)]
@@ -22,13 +19,6 @@ pub struct ExpectedPods<'a> {
     context: QueryContext<'a>,
     /// The compiled policies for egress, and those for ingress.
     sides: [Reachability; 2],
-}
-
-/// An endpoint, prepared for the policies of one direction.
-pub struct Prepared {
-    direction: Direction,
-    classes: Vec<EquivalenceClass>,
-    ways: Vec<Way>,
 }
 
 impl<'a> ExpectedPods<'a> {
@@ -40,37 +30,36 @@ impl<'a> ExpectedPods<'a> {
     }
 
     /// Prepares an endpoint for [`Self::allowed_between`].
-    pub fn prepare(&self, direction: Direction, endpoint: &Endpoint) -> Prepared {
-        let reach = self.side(direction);
-        let classes = reach.equivalence_classes(&[self.complete(endpoint)]);
-        Prepared {
-            direction,
-            ways: reach.ways_to(self.context.index, self.context.trust_domain, &classes),
-            classes,
-        }
+    pub fn prepare(&self, direction: Direction, endpoint: &Endpoint) -> Compiled {
+        self.side(direction).prepare(self.complete(endpoint))
     }
 
-    /// What their direction allows between two endpoints, directly or through a waypoint.
-    pub fn allowed_between(&self, client: &Prepared, server: &Prepared) -> TransportSet {
-        self.side(server.direction)
-            .allowed_on_any_way([&client.classes, &server.classes], &server.ways)
-            .any_pair
+    /// What one direction allows between two endpoints that are prepared for it, on any route.
+    pub fn allowed_between(
+        &self,
+        direction: Direction,
+        [client, server]: [&Compiled; 2],
+    ) -> TransportSet {
+        let ends = direction.subject_and_peer(client, server);
+        self.side(direction).allowed(self.context.index, direction, ends)
     }
 
     /// The same for endpoints that are asked about once.
-    pub fn allowed(&self, direction: Direction, [client, server]: [&Endpoint; 2]) -> TransportSet {
-        self.allowed_between(&self.prepare(direction, client), &self.prepare(direction, server))
+    pub fn allowed(&self, direction: Direction, ends: [&Endpoint; 2]) -> TransportSet {
+        self.allowed_between(direction, ends.map(|end| self.prepare(direction, end)).each_ref())
     }
 
-    /// What one direction allows to a client that calls the server as `host`. Fails if one
-    /// of the `wanted` ports is not allowed, and may be.
-    pub fn allowed_by_service(
+    /// Whether one direction allows all `ports` to a client that calls the server as `host`.
+    ///
+    /// # Errors
+    /// If that depends on something that is not known.
+    pub fn allows(
         &self,
         direction: Direction,
         ends: [&Endpoint; 2],
-        wanted: &TransportSet,
+        ports: &TransportSet,
         host: &Host,
-    ) -> Result<TransportSet, Doubt> {
+    ) -> Result<bool, Doubt> {
         let QueryContext { index, trust_domain, .. } = self.context;
         let reach = self.side(direction);
         let [clients, servers] = &ends.map(|end| self.as_running(end));
@@ -78,29 +67,11 @@ impl<'a> ExpectedPods<'a> {
             && let Host::Names(names, _) = host
             && lookup::refusal(index, reach, [clients, servers], names).is_some()
         {
-            return Ok(TransportSet::default());
+            return Ok(false);
         }
-        let mut allowed = reach.allowed_transports(clients, servers).every_pair;
-        // A range is checked at its first port, its first denied one, and those of waypoints.
-        let waypoints = servers[0].as_pod().into_iter().flat_map(|pod| index.waypoints(pod));
-        let of_waypoints = waypoints.map(|(_, ports)| wanted.intersection(&ports));
-        let parts = of_waypoints.chain([wanted.clone(), wanted.difference(&allowed)]);
-        let ports: BTreeSet<_> = parts.flat_map(|ports| first_ports(&ports)).collect();
-        for transport @ (protocol, number) in ports {
-            let ways = host.ways(index, [clients, servers], transport);
-            let denials = ways.iter().filter_map(|via| {
-                Route::new(index, trust_domain, Call { clients, servers, transport, via })
-                    .denial(reach)
-            });
-            let mut port = TransportSet::default();
-            port.insert(protocol, number..=number);
-            allowed = match denials.reduce(Answer::stricter) {
-                None => allowed.union(&port),
-                Some(Answer { doubt: None, .. }) => allowed.difference(&port),
-                Some(Answer { doubt: Some(doubt), .. }) => return Err(doubt),
-            };
-        }
-        Ok(allowed)
+        allows_ports(index, reach, trust_domain, [clients, servers], ports, |transport| {
+            host.ways(index, [clients, servers], transport)
+        })
     }
 
     /// The nodes of a workload on the host's network, if they are known.
@@ -149,10 +120,4 @@ impl<'a> ExpectedPods<'a> {
         let pod = self.context.index.with_traits(pod.clone(), pod.traits.account.clone());
         self.context.with_identities(vec![Endpoint::Pod(pod)]).remove(0)
     }
-}
-
-/// The first port of each range.
-fn first_ports(ports: &TransportSet) -> Vec<(Protocol, u16)> {
-    let firsts = |protocol| ports.ports(protocol).map(move |range| (protocol, *range.start()));
-    Protocol::ALL.into_iter().flat_map(firsts).collect()
 }

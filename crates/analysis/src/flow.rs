@@ -16,8 +16,8 @@ use netenf_learn::{
 };
 use netenf_policy::{ExplainedDecision, Protocol};
 
-use crate::monitor;
-use crate::monitor::{ConnectionAttempt, DenialCause, DenyingPolicy, Monitor};
+use crate::evaluator::monitor;
+use crate::evaluator::monitor::{ConnectionAttempt, DenialCause, DenyingPolicy, Monitor};
 use netenf_objects::index::Index;
 use netenf_proposals::render;
 

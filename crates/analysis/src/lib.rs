@@ -3,19 +3,17 @@
 //! Everything here is pure: the cluster's index, the policies and the observed traffic are
 //! arguments.
 
-pub mod connection;
 pub mod coverage;
 pub mod denied_traffic;
 pub mod endpoint;
 pub mod error;
+#[expect(clippy::disallowed_types, reason = "only the evaluator asks the engine")]
+mod evaluator;
 pub mod expected_pods;
 pub mod fit;
 pub mod flow;
-pub mod hop;
-pub mod monitor;
 pub mod preflight;
 pub mod query;
-pub mod reachability;
 pub mod recorded_traffic;
 pub mod root_policy;
 pub mod suggestion;
@@ -23,3 +21,6 @@ pub mod test_case;
 pub mod unchecked;
 pub mod unused;
 pub mod violation_list;
+
+use evaluator::route;
+pub use evaluator::{connection, hop, monitor, reachability};

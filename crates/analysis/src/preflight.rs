@@ -9,8 +9,8 @@ use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::{Advice, Subcommand};
 
-use crate::monitor::DeniedTraffic;
-use crate::reachability::Reachability;
+use crate::evaluator::monitor::DeniedTraffic;
+use crate::evaluator::reachability::Reachability;
 use crate::root_policy::Reach;
 
 mod blind_spots;

@@ -19,8 +19,8 @@ use netenf_policy::{Endpoint, Labels, PodEndpoint, dns};
 
 use crate::endpoint::EndpointPattern;
 use crate::error::{Hint, QueryError};
-use crate::reachability::Reachability;
-pub use crate::reachability::trust_domain;
+use crate::evaluator::reachability::Reachability;
+pub use crate::evaluator::reachability::trust_domain;
 use crate::suggestion::similar_names;
 use netenf_objects::index::Index;
 use netenf_objects::object::Kind;
@@ -36,8 +36,8 @@ pub mod ignored;
 mod network_note;
 mod policies;
 
-pub use crate::connection::Verdict;
-pub use crate::connection::lookup::Lookup;
+pub use crate::evaluator::connection::Verdict;
+pub use crate::evaluator::connection::lookup::Lookup;
 pub use answer::{FamilyVerdicts, QueryAnswer};
 pub use connection::Query;
 pub use policies::{

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_learn::Workload;
 use netenf_policy::{Protocol, TransportSet};
 
-use crate::reachability::{Group, GroupLink};
+use crate::evaluator::reachability::{Group, GroupLink};
 
 /// The port of a case for which no rule names one.
 const DEFAULT_PORT: (Protocol, u16) = (Protocol::Tcp, 80);

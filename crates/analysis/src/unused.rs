@@ -17,8 +17,8 @@ use netenf_proposals::text::format_duration;
 use netenf_proposals::{render, text};
 
 use crate::endpoint::EndpointPattern;
+use crate::evaluator::monitor::DeniedTraffic;
 use crate::fit::{lacks_namespace, workload_of};
-use crate::monitor::DeniedTraffic;
 use crate::preflight::{DeclaredConnection, RecordedTime};
 use crate::recorded_traffic::Coverage;
 use crate::recorded_traffic::evidence::subject;

@@ -9,9 +9,9 @@ use netenf_learn::proposal::ObservedEndpoint;
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};
 
-use crate::connection::recorded;
 use crate::endpoint::EndpointPattern;
-use crate::monitor::{self, MonitoredPolicy};
+use crate::evaluator::connection::recorded;
+use crate::evaluator::monitor::{self, MonitoredPolicy};
 
 /// A violation and its policy.
 #[derive(Debug, Clone)]

@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use netenf_analysis::expected_pods::{ExpectedPods, Prepared};
+use netenf_analysis::expected_pods::ExpectedPods;
+use netenf_analysis::reachability::side::Compiled;
 use netenf_api::Direction;
 use netenf_learn::cluster_dns;
 use netenf_learn::mesh::LINKERD_LABEL;
@@ -143,9 +144,12 @@ pub fn denials(
         nodes.or_else(|| endpoints(derivation, end))
     };
     let (sources, servers) = (resolve(&edge.source)?, resolve(&edge.destination)?);
-    let wanted = match (edge.port, &edge.destination) {
-        (None, EdgeEnd::Symbol(Symbol::ApiServer)) => to_set(Some(Port::API_SERVER[0])),
-        (port, _) => to_set(port),
+    // The API server has one of two ports.
+    let choices = match (edge.port, &edge.destination) {
+        (None, EdgeEnd::Symbol(Symbol::ApiServer)) => {
+            Port::API_SERVER.map(|port| to_set(Some(port))).to_vec()
+        }
+        (port, _) => vec![to_set(port)],
     };
     let host = edge.host();
     let mut is_unknown = false;
@@ -157,25 +161,23 @@ pub fn denials(
                 .map(|(end, endpoint)| by_entity(end).unwrap_or_else(|| endpoint.clone()));
             let is_name = matches!(target, Endpoint::DomainName(_));
             let ends = [source, if is_name { &target } else { server }];
-            let mut allowed = match policies.allowed_by_service(direction, ends, &wanted, &host) {
-                Ok(allowed) => allowed,
-                Err(doubt) => {
-                    doubts.insert(doubt.to_string(), !is_name);
-                    is_unknown = true;
-                    return false;
+            for ports in &choices {
+                match policies.allows(direction, ends, ports, &host) {
+                    Ok(true) => return false,
+                    Ok(false) => {}
+                    Err(doubt) => {
+                        doubts.insert(doubt.to_string(), !is_name);
+                        is_unknown = true;
+                        return false;
+                    }
                 }
-            };
+            }
+            if [&client, &target] == ends {
+                return true;
+            }
             // Cilium knows the API server as such, whatever its addresses are.
-            if [&client, &target] != ends {
-                allowed = allowed.union(&policies.allowed(direction, [&client, &target]));
-            }
-            let has = |port| !has_ports(&to_set(port).difference(&allowed));
-            match (edge.port, &edge.destination) {
-                (None, EdgeEnd::Symbol(Symbol::ApiServer)) => {
-                    !Port::API_SERVER.into_iter().any(|it| has(Some(it)))
-                }
-                (port, _) => !has(port),
-            }
+            let by_entity = policies.allowed(direction, [&client, &target]);
+            choices.iter().all(|ports| has_ports(&ports.difference(&by_entity)))
         })
     };
     // A rule for many pods at one end does not ask that each of them is open.
@@ -292,7 +294,7 @@ fn allowed_ingress(
     derivation: &Derivation<'_>,
     policies: &ExpectedPods<'_>,
     workload: &Workload<'_>,
-    prepared: &mut Vec<Prepared>,
+    prepared: &mut Vec<Compiled>,
 ) -> Vec<(EdgeEnd, TransportSet)> {
     let server = pod(derivation, workload);
     let (target, mut position) = (policies.prepare(netenf_policy::Direction::Ingress, &server), 0);
@@ -301,7 +303,8 @@ fn allowed_ingress(
             prepared.push(policies.prepare(netenf_policy::Direction::Ingress, &client()));
         }
         position += 1;
-        policies.allowed_between(&prepared[position - 1], &target)
+        policies
+            .allowed_between(netenf_policy::Direction::Ingress, [&prepared[position - 1], &target])
     };
     let pod_in = |name: &Arc<str>| Endpoint::Pod(any_pod(derivation, name, &Labels::default()));
     let (world, all_pods) = (from(&|| OUTSIDE), from(&|| pod_in(&OTHER_NAMESPACE.into())));

@@ -3,9 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_analysis::connection::{
-    Call, HopEnd, NeededRule, Route, UNUSUAL_PORT, restricted_probes,
-};
+use netenf_analysis::connection::{HopEnd, NeededRule, UNUSUAL_PORT, restricted_probes};
 use netenf_analysis::expected_pods::ExpectedPods;
 use netenf_analysis::hop::Detour;
 use netenf_api::Direction;
@@ -81,11 +79,9 @@ impl<'a> Hops<'a> {
         };
         let host = edge.host();
         for transport in transports {
-            for via in &host.ways(self.index, [&clients, &servers], transport) {
-                let call = Call { clients: &clients, servers: &servers, transport, via };
-                for rule in Route::new(self.index, None, call).needed_rules() {
-                    self.add_rule(edge, transport.0, &rule);
-                }
+            let ways = host.ways(self.index, [&clients, &servers], transport);
+            for rule in NeededRule::on_ways(self.index, [&clients, &servers], transport, &ways) {
+                self.add_rule(edge, transport.0, &rule);
             }
         }
     }

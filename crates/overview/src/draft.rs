@@ -13,7 +13,6 @@ use crate::what_if::{self, Declared, Denial, Outcome, Outcomes};
 
 mod narrowing;
 mod rerouting;
-mod rule_chain;
 mod scope;
 mod unchecked;
 
@@ -133,9 +132,9 @@ impl Before {
             ),
             http_policies: &drafted.changed
                 & &with_requests.map(|policy| policy.object.whole()).collect(),
-            doubts: narrowing::warnings(&needed, [&before, &after], drafted),
+            doubts: narrowing::warnings(input.context.index, &needed, [&before, &after], drafted),
             widenings: BTreeSet::new(),
-            guesses: narrowing::warnings(&guesses, [&before, &after], drafted),
+            guesses: narrowing::warnings(input.context.index, &guesses, [&before, &after], drafted),
             // Other policies may change with the draft, such as those that Calico evaluates after it.
             idle: &scope.selecting_nothing & &drafted.objects,
             changes_policies: scope.changes_policies,

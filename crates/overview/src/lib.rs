@@ -12,7 +12,6 @@
 
 mod cluster;
 mod command;
-mod containment;
 pub mod draft;
 mod findings;
 mod graph;

@@ -105,7 +105,7 @@ pub struct PodTraits {
 }
 
 /// A proxy that connections pass on their way to a pod.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Waypoint {
     /// Its Gateway, as `NAMESPACE/NAME`.
     pub gateway: Arc<str>,

@@ -1,6 +1,6 @@
 //! Completes new rules with what the network needs on their routes.
 
-use netenf_analysis::connection::{Call, HopEnd, NeededRule, Route, Via};
+use netenf_analysis::connection::{HopEnd, NeededRule, Via};
 use netenf_api::{Backend, Direction, PeerRef, Provenance, RuleEvidence};
 use netenf_learn::Workload;
 use netenf_objects::{Index, translation};
@@ -63,9 +63,7 @@ fn needed_rules(
     let (clients, servers) = direction.subject_and_peer(&own[..], &peers[..]);
     let transport = (render::port_protocol(allowed.protocol)?, allowed.port?);
     let ways = Via::declared(index, [clients, servers], transport, &[]);
-    let rules = ways.iter().flat_map(|via| {
-        Route::new(index, None, Call { clients, servers, transport, via }).needed_rules()
-    });
+    let rules = NeededRule::on_ways(index, [clients, servers], transport, &ways).into_iter();
     Some(rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own).collect())
 }
 

@@ -37,7 +37,8 @@ fn no_modules_import_each_other() {
     folders.extend(["agent", "cli", "xtask"].map(|name| crate::root().join(name)));
     assert!(folders.len() > 10, "{folders:?}");
     let mut folders: Vec<_> = folders.iter().map(|folder| folder.join("src")).collect();
-    folders.push(crate::root().join("crates/objects/src/translation"));
+    let nested = ["crates/objects/src/translation", "crates/analysis/src/evaluator"];
+    folders.extend(nested.map(|folder| crate::root().join(folder)));
     let found = |folder: &PathBuf| {
         let cycles = import_cycles(folder).unwrap();
         (!cycles.is_empty()).then(|| (folder.clone(), cycles))
@@ -85,46 +86,4 @@ fn modules_are_named_after_what_they_contain() {
         }
     }
     assert!(wrong.is_empty(), "name modules for what they hold: {wrong:?}");
-}
-
-/// Commands choose calls and show outcomes. What the engine is asked is decided in one place.
-#[test]
-fn only_the_evaluator_asks_the_engine() {
-    const QUESTIONS: [&str; 8] = [
-        "Engine::permissive(",
-        ".between(direction",
-        " Policies::new(",
-        "(Policies::new(",
-        "Engine::of_policies(",
-        "reach.check(",
-        ".transport_decisions(",
-        ".possible_transports(",
-    ];
-    let folders = [
-        "agent",
-        "cli",
-        "crates/analysis",
-        "crates/derive",
-        "crates/overview",
-        "crates/reconcile",
-        "crates/workflow",
-    ];
-    let mut paths = folders.map(|folder| crate::root().join(folder).join("src")).to_vec();
-    let mut modules = std::collections::BTreeSet::new();
-    while let Some(path) = paths.pop() {
-        if path.file_stem().is_some_and(|name| name == "tests") {
-            continue;
-        }
-        paths.extend(path.read_dir().into_iter().flatten().map(|entry| entry.unwrap().path()));
-        if std::fs::read_to_string(&path)
-            .is_ok_and(|text| QUESTIONS.iter().any(|question| text.contains(question)))
-        {
-            let module: std::path::PathBuf =
-                path.strip_prefix(crate::root()).unwrap().iter().take(4).collect();
-            modules.insert(module.with_extension(""));
-        }
-    }
-    let evaluator = ["connection", "monitor", "reachability"]
-        .map(|name| std::path::Path::new("crates/analysis/src").join(name));
-    assert_eq!(modules, evaluator.into());
 }

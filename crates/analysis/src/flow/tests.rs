@@ -6,7 +6,7 @@ use netenf_learn::{
 use rstest::rstest;
 
 use super::*;
-use crate::monitor::MonitoredPolicy;
+use crate::evaluator::monitor::MonitoredPolicy;
 use netenf_objects::object::{Object, parse_objects};
 
 const STATE: &str = r"

@@ -1,17 +1,14 @@
 //! Warnings about what the network plugin, the mesh and other policies of the cluster do to a
 //! policy. Each is only listed if it applies.
 
-use std::cell::LazyCell;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use ipnet::IpNet;
 use netenf_api::UncoveredReason;
-use netenf_learn::{AMBIENT_TUNNEL_PORT, ClusterLookup as _};
+use netenf_learn::ClusterLookup as _;
 use netenf_objects::{Index, translation};
-use netenf_policy::{
-    Direction, Endpoint, Entity, Peer, PodSet, Policy, Port, Protocol, Rule, Transport,
-};
+use netenf_policy::{Direction, Endpoint, Peer, PodSet, Policy, Rule};
 use netenf_proposals::advice;
 use netenf_proposals::backend::Body;
 use netenf_proposals::lifecycle::{Resource, delivered_by};
@@ -20,10 +17,9 @@ use netenf_proposals::text::{NextStep, Subcommand};
 use super::selectors::{missed_pods, target};
 use super::workload::{KnownWorkload, Workloads};
 use super::{Check, CheckName, CheckResult, Outlook, network_policy};
-use crate::hop::unproxied::needs_no_tunnel;
 
 mod linkerd;
-mod open_port;
+mod tunnel;
 mod waypoint;
 
 /// How many details of a warning are listed.
@@ -33,7 +29,7 @@ pub(super) const MAX_DETAILS: usize = 10;
 pub struct ClusterChecks<'a> {
     index: &'a Index,
     outlook: &'a Outlook<'a>,
-    peers: open_port::PeerCache,
+    peers: tunnel::PeerCache,
     workloads: Workloads<'a>,
     /// The addresses that the network plugin does not match, sorted, with what has them.
     unmatched: Vec<(IpAddr, &'static str)>,
@@ -47,7 +43,7 @@ impl<'a> ClusterChecks<'a> {
         Self {
             index,
             outlook,
-            peers: open_port::PeerCache::default(),
+            peers: tunnel::PeerCache::default(),
             workloads: Workloads::new(index),
             unmatched: unmatched_addresses(index),
         }
@@ -62,7 +58,7 @@ impl<'a> ClusterChecks<'a> {
                 self.addresses(object, policy),
                 self.host_network(policy),
                 self.hidden_clients(policy),
-                self.tunnel(policy),
+                self.ambient(policy),
                 self.linkerd(policy),
                 self.synced_applications(policy),
             ]
@@ -192,66 +188,6 @@ impl<'a> ClusterChecks<'a> {
         warning(CheckName::Clients, message, details.collect())
     }
 
-    /// Directions in which Istio tunnels connections to a port that no policy allows.
-    fn tunnel(&self, policy: &Policy) -> Option<Check> {
-        let subjects = self.workloads.in_namespace(policy.object.key().0);
-        let mut subjects = subjects.filter(|own| policy.subject.pods.matches(&own.labels));
-        let is_ambient = subjects.any(|own| own.is_ambient);
-        let is_tunnelled = |direction: Direction, rule: &Rule| match direction {
-            Direction::Ingress => {
-                is_ambient && (has_every_peer(rule) || pod_peers(rule).next().is_some())
-            }
-            Direction::Egress if is_only_for_dns(rule) => false,
-            Direction::Egress => pod_peers(rule).any(|pods| {
-                let mut selected = self.workloads.selected(pods);
-                selected.any(|own| own.is_ambient)
-            }),
-        };
-        let details = self.missing_tunnels(policy, AMBIENT_TUNNEL_PORT, is_tunnelled);
-        let check =
-            warning(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
-        let hint = "add the port to the policy, or accept with --accept ambient".to_owned();
-        Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
-    }
-
-    /// Names the directions with a tunnelled rule whose peers may not use the port of the tunnel.
-    fn missing_tunnels(
-        &self,
-        policy: &Policy,
-        port: u16,
-        is_tunnelled: impl Fn(Direction, &Rule) -> bool,
-    ) -> Vec<String> {
-        let missing = [Direction::Ingress, Direction::Egress].into_iter().filter(|side| {
-            let rules = || policy.rules(*side).into_iter().flatten();
-            let tunnels: Vec<&Rule> = rules().filter(|rule| allows_tcp(rule, port)).collect();
-            let tunnelled = rules().filter(|rule| has_tcp(rule) && is_tunnelled(*side, rule));
-            let mut peers =
-                tunnelled.flat_map(|rule| rule.peers.iter().map(move |peer| (rule, peer)));
-            let own = LazyCell::new(|| self.prepare(*side, self.pods_of(&policy.subject)));
-            peers.any(|(rule, peer)| {
-                if tunnels
-                    .iter()
-                    .any(|tunnel| has_every_peer(tunnel) || tunnel.peers.contains(peer))
-                {
-                    return false;
-                }
-                let others = self.meshed_pods_of(*side, peer);
-                // Pods outside the mesh, such as an ingress controller, use no tunnel.
-                if others.endpoints.is_empty()
-                    && matches!(peer, Peer::Pods(set) if !self.pods_of(set).is_empty())
-                {
-                    return false;
-                }
-                let ends = side.subject_and_peer(&own.endpoints[..], &others.endpoints).into();
-                !needs_no_tunnel(self.index, rule, ends)
-                    && !self.is_open(*side, &own, &others, port)
-            })
-        });
-        let describe =
-            |side| format!("{}: allow TCP {port} for the same peers", direction_name(side));
-        missing.map(describe).collect()
-    }
-
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
     fn waypoints(&self, object: &Resource) -> Option<Check> {
         let (policy, namespace) = match object.body()? {
@@ -343,29 +279,6 @@ fn blocks(rule: &Rule) -> impl Iterator<Item = (&IpNet, &[IpNet])> {
         Some(blocks.iter().map(|block| (block, except.as_slice())))
     });
     networks.flatten()
-}
-
-fn has_tcp(rule: &Rule) -> bool {
-    let is_tcp =
-        |port: &Port| matches!(port, Port::Protocol(port) if port.protocol == Protocol::Tcp);
-    rule.ports.as_ref().is_none_or(|ports| ports.iter().any(is_tcp))
-}
-
-fn is_only_for_dns(rule: &Rule) -> bool {
-    let port = netenf_learn::cluster_dns::PORT;
-    rule.ports.as_ref().is_some_and(|ports| ports.len() == 2)
-        && [Protocol::Tcp, Protocol::Udp]
-            .into_iter()
-            .all(|protocol| rule.transports(&[]).ports(protocol).eq([&(port..=port)]))
-}
-
-fn has_every_peer(rule: &Rule) -> bool {
-    rule.peers.contains(&Peer::Entity(Entity::All))
-}
-
-/// Whether the rule allows this TCP port.
-fn allows_tcp(rule: &Rule, port: u16) -> bool {
-    rule.transports(&[]).contains(Transport::Port(Protocol::Tcp, port))
 }
 
 /// All rules of the policy, each with its direction.

@@ -11,9 +11,9 @@ use netenf_proposals::text::Advice;
 
 use super::cluster::warning;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
-use crate::connection::dns::{DNS_PORTS, Dns, DnsVerdict, assumed_pod};
 use crate::endpoint::endpoint_name;
-use crate::reachability::Reachability;
+use crate::evaluator::connection::dns::{DNS_PORTS, Dns, DnsVerdict, assumed_pod};
+use crate::evaluator::reachability::Reachability;
 
 /// Without DNS, an egress policy breaks every client that uses names.
 pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {

@@ -18,9 +18,9 @@ use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
 use super::selectors::target;
-use crate::connection::Via;
-use crate::connection::sidecar::ControlPlanes;
 use crate::endpoint::{EndpointPattern, endpoint_name};
+use crate::evaluator::connection::Via;
+use crate::evaluator::connection::sidecar::ControlPlanes;
 use crate::query::qualified_name;
 use crate::unchecked::Certainty;
 

@@ -11,8 +11,8 @@ use netenf_proposals::render;
 use serde_json::{Value, json};
 
 use super::expected::{API_SERVER, ExpectedConnection, Party};
-use crate::connection::{Call, HopEnd, Route};
-use crate::hop::{Detour, Ports};
+use crate::evaluator::connection::{HopEnd, NeededRule};
+use crate::evaluator::hop::{Detour, Ports};
 
 /// The rules, each with its field of the spec; none if the peer is not known well enough.
 pub(super) fn write(
@@ -57,20 +57,12 @@ fn peers_by_port(
 ) -> BTreeMap<u16, Vec<HopEnd>> {
     let ExpectedConnection { client, server, transport, .. } = connection;
     let mut found = BTreeMap::<u16, Vec<HopEnd>>::new();
-    for via in &connection.ways(index) {
-        let call = Call {
-            clients: &client.endpoints,
-            servers: &server.endpoints,
-            transport: *transport,
-            via,
-        };
-        let rules = Route::new(index, None, call).needed_rules().into_iter();
-        for rule in rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own)
-        {
-            let peers = found.entry(rule.port).or_default();
-            if !peers.contains(&rule.peer) {
-                peers.push(rule.peer);
-            }
+    let ends = [&client.endpoints[..], &server.endpoints];
+    let rules = NeededRule::on_ways(index, ends, *transport, &connection.ways(index)).into_iter();
+    for rule in rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own) {
+        let peers = found.entry(rule.port).or_default();
+        if !peers.contains(&rule.peer) {
+            peers.push(rule.peer);
         }
     }
     found

@@ -20,7 +20,7 @@ use netenf_proposals::text::transports_text;
 use super::cluster::warning;
 use super::workload::Workloads;
 use super::{Check, CheckName};
-use crate::reachability::{Reachability, in_direction};
+use crate::evaluator::reachability::{Reachability, in_direction};
 
 /// Stands for the internet. It is reserved for documentation, so no cluster has it.
 const PUBLIC_ADDRESS: IpAddr = IpAddr::V4(Ipv4Addr::new(198, 51, 100, 201));
@@ -188,8 +188,9 @@ impl<'a> OtherPolicies<'a> {
         let together = Reachability::new([own, other]);
         let added = |peers: &[Endpoint]| -> TransportSet {
             let (sources, destinations) = direction.subject_and_peer(pods, peers);
-            let allowed =
-                |reach: &Reachability| reach.allowed_transports(sources, destinations).any_pair;
+            let allowed = |reach: &Reachability| {
+                reach.allowed_transports(self.index, sources, destinations).any_pair
+            };
             allowed(&together).difference(&allowed(alone))
         };
         let outside = addresses.iter().map(|&address| {

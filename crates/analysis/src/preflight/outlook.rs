@@ -23,12 +23,12 @@ use super::unknown_client::UnknownClients;
 use super::unknown_server::UnknownApiServer;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
-use crate::connection::sidecar::{ControlPlane, ControlPlanes};
-use crate::connection::{Call, Route};
-use crate::hop::{Detour, Ports};
-use crate::monitor::DeniedTraffic;
+use crate::evaluator::connection::sidecar::{ControlPlane, ControlPlanes};
+use crate::evaluator::connection::{Call, Route};
+use crate::evaluator::hop::{Detour, Ports};
+use crate::evaluator::monitor::DeniedTraffic;
+use crate::evaluator::reachability::{Answer, Reachability};
 use crate::query::QueryContext;
-use crate::reachability::{Answer, Reachability};
 use crate::unchecked::UncheckedConnection;
 
 /// What policies that are promoted together do to the connections that are expected.

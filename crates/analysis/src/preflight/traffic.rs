@@ -10,7 +10,7 @@ use netenf_proposals::{advice, render};
 
 use super::cluster::first_details;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
-use crate::monitor::{DeniedTraffic, to_violation};
+use crate::evaluator::monitor::{DeniedTraffic, to_violation};
 
 pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
     let (accepted, open): (Vec<_>, Vec<_>) =

@@ -12,8 +12,8 @@ use serde_json::json;
 
 use super::cluster::warning;
 use super::{Certainty, Check, CheckName, CheckResult};
-use crate::connection::{Call, Route, Via};
-use crate::reachability::Reachability;
+use crate::evaluator::connection::{Call, Route, Via};
+use crate::evaluator::reachability::Reachability;
 use crate::unchecked::{UncheckedConnection, UncheckedKind};
 
 /// A client that only a rule for everyone allows (RFC 5737).

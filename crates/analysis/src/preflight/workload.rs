@@ -10,7 +10,10 @@ use netenf_policy::{Labels, Namespaces, PodSet};
 
 /// All workloads, by namespace, with the labels of the namespace.
 #[derive(Debug)]
-pub(super) struct Workloads<'a>(BTreeMap<Arc<str>, (Labels, Vec<KnownWorkload<'a>>)>);
+pub(super) struct Workloads<'a> {
+    namespaces: BTreeMap<Arc<str>, (Labels, Vec<KnownWorkload<'a>>)>,
+    has_ambient_pods: bool,
+}
 
 /// A workload with what decides which rules match its pods.
 #[derive(Debug)]
@@ -44,18 +47,24 @@ impl<'a> Workloads<'a> {
                 linkerd: index.linkerd_namespace(workload),
             });
         }
-        Self(namespaces)
+        let mut all = namespaces.values().flat_map(|(_, workloads)| workloads);
+        Self { has_ambient_pods: all.any(|known| known.is_ambient), namespaces }
+    }
+
+    /// Whether any of them is in Istio's ambient mode.
+    pub(super) fn has_ambient_pods(&self) -> bool {
+        self.has_ambient_pods
     }
 
     /// The workloads of a namespace.
     pub(super) fn in_namespace(&self, name: &str) -> impl Iterator<Item = &KnownWorkload<'a>> {
-        self.0.get(name).into_iter().flat_map(|(_, workloads)| workloads)
+        self.namespaces.get(name).into_iter().flat_map(|(_, workloads)| workloads)
     }
 
     /// The workloads that would be in `set` if none was on the host's network.
     pub(super) fn selected(&self, set: &PodSet) -> impl Iterator<Item = &KnownWorkload<'a>> {
         let only = set.only_namespace().map_or(Unbounded, Included);
-        let namespaces = self.0.range::<str, _>((only, only));
+        let namespaces = self.namespaces.range::<str, _>((only, only));
         let namespaces = namespaces.filter(move |(_, (labels, _))| match &set.namespaces {
             Namespaces::Named(_) => true,
             Namespaces::Labels(selector) => selector.matches(labels),
@@ -68,10 +77,6 @@ impl<'a> Workloads<'a> {
 impl KnownWorkload<'_> {
     pub(super) fn is(&self, workload: &Workload) -> bool {
         self.workload == workload
-    }
-
-    pub(super) fn is_in(&self, namespace: &str) -> bool {
-        *self.workload.namespace == *namespace
     }
 
     /// `namespace/kind/name`.

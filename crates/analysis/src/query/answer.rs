@@ -2,9 +2,9 @@
 
 use netenf_policy::{Doubt, Endpoint, Explanation};
 
-use crate::connection::Verdict;
-use crate::connection::lookup::Lookup;
-use crate::reachability::{Answer, Outcome};
+use crate::evaluator::connection::Verdict;
+use crate::evaluator::connection::lookup::Lookup;
+use crate::evaluator::reachability::{Answer, Outcome};
 
 /// Whether a connection is allowed, and why.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -8,12 +8,12 @@ use netenf_policy::{Endpoint, Protocol};
 use super::destination::{Destination, Target};
 use super::{FamilyVerdicts, QueryAnswer, Verdict};
 use super::{QueryContext, network_note};
-use crate::connection::sidecar::ControlPlanes;
-use crate::connection::{Call, Route, Via, lookup};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
-use crate::hop::with_family;
-use crate::reachability::{Answer, Outcome, Reachability};
+use crate::evaluator::connection::sidecar::ControlPlanes;
+use crate::evaluator::connection::{Call, Route, Via, lookup};
+use crate::evaluator::hop::with_family;
+use crate::evaluator::reachability::{Answer, Outcome, Reachability};
 
 /// A parsed query.
 #[derive(Debug, Clone, PartialEq)]

@@ -11,9 +11,9 @@ use netenf_proposals::render;
 
 use super::cluster_name::ClusterName;
 use super::{QueryContext, qualified_name};
-use crate::connection::{API_SERVICE, Via};
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::error::{Hint, QueryError};
+use crate::evaluator::route::{API_SERVICE, Via};
 
 /// The maximum number of names that are followed from one `ExternalName` to the next.
 const MAX_NAMES: usize = 8;

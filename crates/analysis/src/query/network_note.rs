@@ -7,7 +7,7 @@ use netenf_objects::{Enforcer, Index};
 use netenf_policy::{Connection, Direction, Endpoint, Labels, Protocol};
 
 use crate::endpoint::EndpointPattern;
-use crate::reachability::Reachability;
+use crate::evaluator::reachability::Reachability;
 
 /// The notes on a connection between these endpoints.
 pub(super) fn notes(

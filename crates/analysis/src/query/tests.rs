@@ -6,7 +6,7 @@ use super::{
     applicable_policies, without_rules,
 };
 use crate::error::{Hint, QueryErrorKind};
-use crate::reachability::Reachability;
+use crate::evaluator::reachability::Reachability;
 use netenf_objects::Index;
 use netenf_objects::object::{Object, parse_objects};
 use netenf_proposals::lifecycle::Resource;

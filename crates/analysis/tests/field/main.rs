@@ -4,8 +4,9 @@
 
 #![expect(
     clippy::disallowed_methods,
+    clippy::disallowed_types,
     clippy::unwrap_used,
-    reason = "the crate is pure; its tests read fixtures, and their helpers fail as tests do"
+    reason = "the crate is pure; its tests read fixtures, compare with the interpreter, and their helpers fail as tests do"
 )]
 
 use std::fmt::Write as _;

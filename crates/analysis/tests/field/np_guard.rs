@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use netenf_analysis::reachability::Reachability;
 use netenf_learn::Workload;
 use netenf_objects::{Index, object};
-use netenf_policy::Endpoint;
+use netenf_policy::{Endpoint, Policies};
 
 use self::choice::Choice;
 use self::line::Lines;
@@ -49,6 +49,10 @@ impl Input {
 
     fn reach(&self) -> Reachability {
         Reachability::new(self.index.policies())
+    }
+
+    fn policies(&self) -> Policies<'_> {
+        Policies::new(self.index.policies().map(|policy| &**policy))
     }
 
     /// Allowed connections in np-guard's format.

@@ -5,12 +5,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use netenf_analysis::reachability::{AllowedTransports, Link, LinkEndpoint, Reachability};
+use netenf_analysis::connection::{Call, Route, Via};
+use netenf_analysis::reachability::{AllowedTransports, Answer, Link, LinkEndpoint, Reachability};
 use netenf_learn::Workload;
 use netenf_objects::{Index, object};
 use netenf_policy::{
-    AddressRange, Direction, Endpoint, Packet, PodEndpoint, Protocol, Transport, TransportSet,
-    connectivity,
+    AddressRange, Direction, Endpoint, Packet, PodEndpoint, Policies, Protocol, Transport,
+    TransportSet, connectivity,
 };
 use proptest::prelude::*;
 use serde_json::{Value, json};
@@ -205,13 +206,25 @@ fn told(map: &[Link], source: &LinkEndpoint, destination: &LinkEndpoint) -> Vec<
     links.map(|link| link.allowed.clone()).collect()
 }
 
+/// The answer for packets between the endpoints.
+pub(super) fn check(
+    index: &Index,
+    reach: &Reachability,
+    [clients, servers]: [&[Endpoint]; 2],
+    transport: (Protocol, u16),
+) -> Option<Answer> {
+    Route::new(index, None, Call { clients, servers, transport, via: &Via::Recording })
+        .evaluate(reach)
+}
+
 /// What is allowed between endpoints; empty if nothing is, like a missing link.
 fn passing(
+    index: &Index,
     reach: &Reachability,
     sources: &[Endpoint],
     destinations: &[Endpoint],
 ) -> Vec<AllowedTransports> {
-    let passing = reach.allowed_transports(sources, destinations);
+    let passing = reach.allowed_transports(index, sources, destinations);
     [passing].into_iter().filter(|passing| !passing.is_empty()).collect()
 }
 
@@ -263,13 +276,15 @@ fn meet(one: &Endpoint, other: &Endpoint) -> bool {
 }
 
 /// What is allowed between two endpoints.
-fn between(reach: &Reachability, source: &Endpoint, destination: &Endpoint) -> TransportSet {
+fn between(index: &Index, source: &Endpoint, destination: &Endpoint) -> TransportSet {
     let passes = |side| {
-        connectivity::allowed_transports(&reach.policies().transport_decisions(
-            side,
-            source,
-            destination,
-        ))
+        connectivity::allowed_transports(
+            &Policies::new(index.policies().map(|policy| &**policy)).transport_decisions(
+                side,
+                source,
+                destination,
+            ),
+        )
     };
     passes(Direction::Egress).intersection(&passes(Direction::Ingress))
 }
@@ -297,15 +312,15 @@ proptest! {
                 .iter()
                 .flat_map(|one| by_address(to).into_iter().map(move |other| (one.clone(), other)))
                 .filter(|(one, other)| meet(one, other))
-                .map(|(one, other)| between(&reach, &one, &other))
+                .map(|(one, other)| between(&index, &one, &other))
                 .collect();
             let some = each.iter().fold(TransportSet::default(), |some, one| some.union(one));
             let all = each.iter().fold(some.clone(), |all, one| all.intersection(one));
-            let passing = reach.allowed_transports(from, to);
+            let passing = reach.allowed_transports(&index, from, to);
             prop_assert_eq!(passing, AllowedTransports { any_pair: some, every_pair: all }, "{:?} {:?}", source, destination);
             for (protocol, port) in PORTS {
                 let transport = Transport::Port(protocol, port);
-                let Some(answer) = reach.check(from, to, (protocol, port)) else {
+                let Some(answer) = check(&index, &reach, [from, to], (protocol, port)) else {
                     prop_assert!(each.is_empty());
                     continue;
                 };
@@ -324,7 +339,7 @@ proptest! {
         for (source, from) in &workloads {
             for (destination, to) in workloads.iter().filter(|(other, _)| other != source) {
                 let places = [source, destination].map(|own| LinkEndpoint::Workload(own.clone()));
-                prop_assert_eq!(told(&map, &places[0], &places[1]), passing(&reach, from, to));
+                prop_assert_eq!(told(&map, &places[0], &places[1]), passing(&index, &reach, from, to));
             }
         }
     }
@@ -341,8 +356,8 @@ proptest! {
             let own = LinkEndpoint::Workload(workload.clone());
             for side in [Direction::Egress, Direction::Ingress] {
                 let ports = |from: &[Endpoint], to: &[Endpoint]| match side {
-                    Direction::Egress => reach.allowed_transports(from, to).any_pair,
-                    Direction::Ingress => reach.allowed_transports(to, from).any_pair,
+                    Direction::Egress => reach.allowed_transports(&index, from, to).any_pair,
+                    Direction::Ingress => reach.allowed_transports(&index, to, from).any_pair,
                 };
                 // Similar nodes are grouped, even though each one can reach its own pods.
                 let links = map.iter().filter_map(|link| match (side, &link.source, &link.destination) {
@@ -381,8 +396,8 @@ proptest! {
             let (outside, there) = ([Endpoint::Address(address)], LinkEndpoint::ExternalAddresses(vec![AddressRange::new(address, address)]));
             for (workload, endpoints) in &workloads {
                 let own = LinkEndpoint::Workload(workload.clone());
-                prop_assert_eq!(told(&map, &own, &there), passing(&reach, endpoints, &outside));
-                prop_assert_eq!(told(&map, &there, &own), passing(&reach, &outside, endpoints));
+                prop_assert_eq!(told(&map, &own, &there), passing(&index, &reach, endpoints, &outside));
+                prop_assert_eq!(told(&map, &there, &own), passing(&index, &reach, &outside, endpoints));
             }
         }
     }
@@ -405,7 +420,7 @@ proptest! {
                 let transport = Transport::Port(protocol, port);
                 let packet = Packet { source, destination, transport };
                 let explained = cluster.explain(&packet, Duration::ZERO);
-                let answer = reach.check(&endpoints.0, &endpoints.1, (protocol, port)).unwrap();
+                let answer = check(&index, &reach, [&endpoints.0, &endpoints.1], (protocol, port)).unwrap();
                 prop_assert_eq!(answer.explanation.is_allowed(), explained.is_allowed(), "{:?}", packet);
             }
         }
@@ -439,7 +454,7 @@ proptest! {
                     !cluster.explain(&packet, Duration::ZERO).is_allowed()
                 });
                 let denied = denied.count();
-                let Some(answer) = reach.check(&endpoints[0], &endpoints[1], (protocol, port)) else {
+                let Some(answer) = check(&index, &reach, [&endpoints[0], &endpoints[1]], (protocol, port)) else {
                     prop_assert_eq!(packets.len(), 0);
                     continue;
                 };

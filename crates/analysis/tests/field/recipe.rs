@@ -264,7 +264,13 @@ fn judged(index: &Index, line: &str) -> String {
     };
     let reach = Reachability::new(index.policies());
     let (source, destination) = (endpoints(index, source), endpoints(index, destination));
-    let answer = reach.check(&source, &destination, (protocol, port.parse().unwrap())).unwrap();
+    let answer = super::reaching::check(
+        index,
+        &reach,
+        [&source, &destination],
+        (protocol, port.parse().unwrap()),
+    )
+    .unwrap();
     let verdict = if answer.denied == 0 { "allowed" } else { "denied" };
     format!("{connection} {verdict}")
 }

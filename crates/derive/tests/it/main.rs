@@ -1,5 +1,6 @@
 //! Derives policies from manifests in YAML. `manifest` is a helper; the other modules are tests.
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
+#![expect(clippy::disallowed_types, reason = "the interpreter is the independent judge")]
 
 mod audit;
 mod backends;

@@ -4,17 +4,18 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::connection::{Verdict, lookup};
-use netenf_analysis::reachability::{Reachability, waypoint};
+use netenf_analysis::connection::{Verdict, lookup, waypoint};
+use netenf_analysis::reachability::Reachability;
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_learn::Workload;
+use netenf_objects::Index;
+use netenf_policy::rule_chain::RuleChain;
 use netenf_policy::{
     Action, Condition, Direction, Endpoint, Layer, Peer, PodSet, Policy, Selector, TransportSet,
     Waypoint,
 };
 
 use super::Drafted;
-use super::rule_chain::RuleChain;
 use super::scope::selecting_policies;
 use crate::input::Input;
 
@@ -40,6 +41,7 @@ struct Pod {
 
 /// A warning for each connection that may be denied. The snapshots are before and after the draft.
 pub(super) fn warnings(
+    index: &Index,
     connections: &[&UncheckedConnection],
     snapshots: [&Snapshot; 2],
     drafted: &Drafted,
@@ -49,7 +51,7 @@ pub(super) fn warnings(
         let lost = drafted.relabeled.iter().find(|pods| snapshots[1].may_cut_off(connection, pods));
         let fix = match lost.and_then(|[pod, _]| pod.as_pod()) {
             Some(pod) => format!("check that the peer is not in namespace {}", pod.namespace),
-            None if may_deny(connection, snapshots) => connection.fix.to_owned(),
+            None if may_deny(index, connection, snapshots) => connection.fix.to_owned(),
             None if may_lose_lookup(connection, snapshots) => {
                 "allow the DNS lookup of its host".to_owned()
             }
@@ -106,7 +108,7 @@ impl Snapshot {
         let applies = connection.kind != UncheckedKind::Mesh || layer == Layer::Network;
         let policies = if applies { &self.policies[..] } else { &[] };
         let selecting = selecting_policies(policies, pod, layer, connection.direction);
-        RuleChain::new(selecting, pod, connection)
+        RuleChain::new(selecting, pod, connection.direction, &connection.ports)
     }
 
     /// Whether the new labels of a namespace may deny the connection, if its peer is there.
@@ -114,12 +116,17 @@ impl Snapshot {
         let pods = self.pods.get(&connection.workload).into_iter().flatten();
         pods.flat_map(|pod| Layer::ALL.map(|layer| (&pod.endpoint, layer))).any(|(pod, layer)| {
             let chain = self.chain(connection, pod, layer);
-            !chain.is_open(pod, connection)
+            !chain.is_open(pod, connection.direction, &connection.ports)
                 && chain.peers().any(|peer| may_lose_namespace(peer, namespace))
         })
     }
 
-    fn allows_stand_ins(&self, connection: &UncheckedConnection, pods: &[Pod]) -> bool {
+    fn allows_stand_ins(
+        &self,
+        index: &Index,
+        connection: &UncheckedConnection,
+        pods: &[Pod],
+    ) -> bool {
         if connection.stand_ins.is_empty() {
             return false;
         }
@@ -133,8 +140,8 @@ impl Snapshot {
             UncheckedKind::Incomplete | UncheckedKind::Guess => &self.reach,
         };
         let allowed = match connection.direction {
-            Direction::Ingress => reach.allowed_transports(&connection.stand_ins, &pods),
-            Direction::Egress => reach.allowed_transports(&pods, &connection.stand_ins),
+            Direction::Ingress => reach.allowed_transports(index, &connection.stand_ins, &pods),
+            Direction::Egress => reach.allowed_transports(index, &pods, &connection.stand_ins),
         };
         connection.ports.difference(&allowed.every_pair).is_empty()
     }
@@ -157,9 +164,13 @@ fn may_lose_lookup(connection: &UncheckedConnection, snapshots: [&Snapshot; 2]) 
     before != after && before != Some(Verdict::Denied) && after != Some(Verdict::Allowed)
 }
 
-fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Snapshot; 2]) -> bool {
+fn may_deny(
+    index: &Index,
+    connection: &UncheckedConnection,
+    snapshots @ [before, after]: [&Snapshot; 2],
+) -> bool {
     let Some(new) = after.pods.get(&connection.workload) else { return false };
-    if after.allows_stand_ins(connection, new) {
+    if after.allows_stand_ins(index, connection, new) {
         return false;
     }
     let Some(old) = before
@@ -170,7 +181,8 @@ fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Sna
         // The draft declares it.
         return new.iter().any(|pod| {
             Layer::ALL.into_iter().any(|layer| {
-                !after.chain(connection, &pod.endpoint, layer).is_open(&pod.endpoint, connection)
+                let chain = after.chain(connection, &pod.endpoint, layer);
+                !chain.is_open(&pod.endpoint, connection.direction, &connection.ports)
             })
         });
     };
@@ -182,7 +194,7 @@ fn may_deny(connection: &UncheckedConnection, snapshots @ [before, after]: [&Sna
             old.iter().any(|former| may_lose_a_peer(connection, snapshots, [former, pod]))
         }
     };
-    before.allows_stand_ins(connection, old) || new.iter().any(is_narrowed)
+    before.allows_stand_ins(index, connection, old) || new.iter().any(is_narrowed)
 }
 
 /// Whether some peer may lose the ports of `connection` at a pod or its waypoints.
@@ -196,7 +208,7 @@ fn may_lose_a_peer(
     let is_rerouted = waypoints != old.waypoints_for(connection);
     let is_narrowed = |old: &Endpoint, new: &Endpoint, layer| {
         let old_chain = if is_rerouted && layer == Layer::Mesh {
-            RuleChain::new(Vec::new(), old, connection)
+            RuleChain::new(Vec::new(), old, connection.direction, &connection.ports)
         } else {
             before.chain(connection, old, layer)
         };

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::reachability::waypoint;
+use netenf_analysis::connection::waypoint;
 use netenf_learn::Workload;
 use netenf_objects::Index;
 use netenf_policy::{Action, Direction, Endpoint, Layer, Policy, PolicyObject};

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_analysis::reachability::example::PolicyChange;
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
+use netenf_policy::containment::{covers_peer, covers_ports};
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
     Principal, Rule, Truth,
@@ -14,7 +15,6 @@ use netenf_policy::{
 
 use super::scope::{Scope, selecting_policies};
 use super::{Drafted, Effect};
-use crate::containment::{covers_peer, covers_ports};
 use crate::input::{Completeness, Input};
 use crate::rule::is_for_dns;
 

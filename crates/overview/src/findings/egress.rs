@@ -135,11 +135,13 @@ fn api_only_clients(audit: &Audit<'_>) -> BTreeSet<usize> {
             let pod = &cluster.members[link.members[0]?].pods[0];
             let mut rules =
                 cluster.reach.in_force(Direction::Egress, pod).flat_map(|policy| accepting(policy));
-            let is_only_server =
-                rules.all(|rule| {
-                    link.verdict.matching.contains(&rule)
-                        && !rule.peers.iter().any(|peer| matches!(peer, Peer::Pods(_)))
-                }) && cluster.reach.allowed(Direction::Egress, (pod, &stranger)).is_empty();
+            let is_only_server = rules.all(|rule| {
+                link.verdict.matching.contains(&rule)
+                    && !rule.peers.iter().any(|peer| matches!(peer, Peer::Pods(_)))
+            }) && cluster
+                .reach
+                .allowed(cluster.index, Direction::Egress, (pod, &stranger))
+                .is_empty();
             link.members[0].filter(|_| is_only_server)
         })
         .collect()

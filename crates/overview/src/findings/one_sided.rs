@@ -70,10 +70,13 @@ fn blocked(
             }
             let (_, server) = direction.subject_and_peer(subject, peer);
             let written = rule.transports(server.endpoint.named_ports());
-            let transports =
-                written.intersection(&cluster.reach.allowed(direction, (subject, peer)));
+            let transports = written.intersection(&cluster.reach.allowed(
+                cluster.index,
+                direction,
+                (subject, peer),
+            ));
             if !transports
-                .intersection(&cluster.reach.allowed(opposite, (peer, subject)))
+                .intersection(&cluster.reach.allowed(cluster.index, opposite, (peer, subject)))
                 .is_empty()
             {
                 return None;

@@ -3,13 +3,13 @@
 //! Selectors are compared by their form, so a finding also holds for pods that come later.
 
 use foldhash::HashMap;
+use netenf_policy::containment::{covers_peer, covers_pods, covers_ports};
 use netenf_policy::{
     Action, Endpoint, Peer, PodEndpoint, Policy, Rule, RuleEffect, RuleId, WrittenAs,
 };
 
 use super::Audit;
 use crate::cluster::Cluster;
-use crate::containment::{covers_peer, covers_pods, covers_ports};
 use crate::report::{Check, Severity};
 use crate::rule::{WrittenRule, breadth, is_for_dns, path};
 

@@ -61,7 +61,8 @@ fn add_pairs(cluster: &Cluster<'_>, rule: &WrittenRule<'_>, pods: &PodSet, edges
 
 fn between(cluster: &Cluster<'_>, client: &Compiled, server: &Compiled) -> Option<Connection> {
     let sides = [(Direction::Egress, (client, server)), (Direction::Ingress, (server, client))];
-    let [egress, ingress] = sides.map(|(direction, ends)| cluster.reach.allowed(direction, ends));
+    let [egress, ingress] =
+        sides.map(|(direction, ends)| cluster.reach.allowed(cluster.index, direction, ends));
     let allowed = egress.intersection(&ingress);
     let port = Protocol::ALL
         .into_iter()

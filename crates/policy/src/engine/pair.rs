@@ -180,17 +180,6 @@ impl<'a> PairRules<'a> {
         allowed
     }
 
-    /// The ports that the client or the server excludes from its proxy.
-    pub fn unproxied(self) -> TransportSet {
-        let (client, server) = self.direction.subject_and_peer(self.subject, self.peer);
-        let outbound = client.unproxied.as_deref().map(|(ports, _)| &ports.outbound);
-        let inbound = server.unproxied.as_deref().map(|(ports, _)| &ports.inbound);
-        outbound
-            .into_iter()
-            .chain(inbound)
-            .fold(TransportSet::default(), |all, ports| all.union(ports))
-    }
-
     /// The rules with the peer that a layer sees; `None` if that layer has nothing to decide.
     fn in_layer(self, layer: Layer, transport: Transport) -> Option<Self> {
         if self.table.positions(layer).is_empty() {

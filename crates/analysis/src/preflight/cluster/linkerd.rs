@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use netenf_learn::mesh::{Tunnel, linkerd_control_plane};
-use netenf_policy::{
-    Direction, Endpoint, PodEndpoint, PodSet, Policy, Protocol, Rule, Selector, Transport,
-};
+use netenf_policy::{Direction, Endpoint, PodEndpoint, Policy, Protocol, Selector};
 
-use super::{ClusterChecks, has_every_peer, pod_peers, warning};
+use super::{ClusterChecks, warning};
+use crate::evaluator::connection::{Call, Route, Via};
 use crate::preflight::{Check, CheckName, CheckResult};
 
 impl ClusterChecks<'_> {
@@ -16,16 +15,7 @@ impl ClusterChecks<'_> {
         let subjects = self.workloads.in_namespace(policy.object.key().0);
         let mut subjects = subjects.filter(|own| policy.subject.pods.matches(&own.labels));
         let control_plane = subjects.find_map(|own| own.linkerd.as_ref())?;
-        // The proxy connects to the ports of its control plane directly.
-        let has_proxy = |pods: &PodSet| {
-            self.workloads
-                .selected(pods)
-                .any(|own| own.linkerd.is_some() && !own.is_in(control_plane))
-        };
-        let is_tunnelled = |_, rule: &Rule| {
-            (has_every_peer(rule) || pod_peers(rule).any(has_proxy)) && has_proxied_port(rule)
-        };
-        let mut details = self.missing_tunnels(policy, Tunnel::Linkerd.port(), is_tunnelled);
+        let mut details = self.missing_tunnels(policy, Tunnel::Linkerd);
         details.extend(self.denied_control_plane(policy, control_plane));
         let check = warning(CheckName::Linkerd, "ports that Linkerd needs and lacks", details)?;
         let hint = "add the ports to the policy, or accept with --accept linkerd".to_owned();
@@ -36,28 +26,25 @@ impl ClusterChecks<'_> {
         if policy.rules(Direction::Egress).is_none() {
             return Vec::new();
         }
-        let pods = self.prepare(Direction::Egress, self.pods_of(&policy.subject));
+        let pods = self.pods_of(&policy.subject);
         let denied = linkerd_control_plane().filter(|(_, labels, port)| {
             let selector = Selector::of_labels(labels.clone());
             let mut known = self.workloads.in_namespace(namespace).map(|own| &own.labels);
             let labels = known.find(|own| selector.matches(own)).unwrap_or(labels);
             let pod = PodEndpoint { labels: labels.clone(), ..self.index.any_pod_in(namespace) };
-            let server = self.prepare(Direction::Egress, [Endpoint::Pod(pod)]);
-            !self.is_open(Direction::Egress, &pods, &server, *port)
+            // The proxy connects to the ports of its control plane directly.
+            let call = Call {
+                clients: &pods,
+                servers: &[Endpoint::Pod(pod)],
+                transport: (Protocol::Tcp, *port),
+                via: &Via::Recording,
+            };
+            let route = Route::new(self.index, None, call);
+            route.denial(self.outlook.rules(Direction::Egress)).is_some()
         });
         let details = denied.map(|(component, _, port)| {
             format!("egress: allow TCP {port} to {namespace}/deployment/linkerd-{component}")
         });
         details.collect()
     }
-}
-
-/// Whether the rule allows more than DNS and the proxy's own ports, such as that for metrics.
-fn has_proxied_port(rule: &Rule) -> bool {
-    let transports = rule.transports(&[]);
-    let has_number = |port: u16| transports.contains(Transport::Port(Protocol::Tcp, port));
-    let is_proxied = |port: u16| port != 53 && Tunnel::Linkerd.carries(port);
-    // A rule without any number names its ports.
-    let mut numbers = (1..=u16::MAX).filter(|port| has_number(*port)).peekable();
-    numbers.peek().is_none() || numbers.any(is_proxied)
 }

@@ -4,8 +4,8 @@ use netenf_policy::Protocol;
 use netenf_proposals::lifecycle::Resource;
 use rstest::rstest;
 
+use crate::evaluator::reachability::Reachability;
 use crate::query::{NoRecordedSelectors, PolicyScope, Query, QueryContext, applicable_policies};
-use crate::reachability::Reachability;
 
 /// Pods, Services and a node.
 const CLUSTER: &str = "

@@ -3,8 +3,8 @@ use netenf_objects::object::parse_objects;
 use netenf_policy::Protocol;
 use rstest::rstest;
 
+use crate::evaluator::reachability::Reachability;
 use crate::query::{NoRecordedSelectors, Query, QueryContext};
-use crate::reachability::Reachability;
 
 const CILIUM: &str = "{kind: DaemonSet, metadata: {name: cilium, namespace: kube-system}, spec: {selector: {}, template: {spec: {hostNetwork: true, containers: []}}}}";
 const CALICO: &str = "{kind: DaemonSet, metadata: {name: calico-node, namespace: kube-system}, spec: {selector: {}, template: {spec: {hostNetwork: true, containers: []}}}}";

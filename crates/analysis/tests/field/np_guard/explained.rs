@@ -150,11 +150,10 @@ impl Pair {
 
     /// Holds every group to what our policies say of its transports.
     pub(super) fn check(&self, folder: &str, input: &Input) {
-        let reach = input.reach();
         for source in endpoints(input, &self.source) {
             for destination in endpoints(input, &self.destination) {
                 let [egress_parts, ingress_parts] = [Direction::Egress, Direction::Ingress]
-                    .map(|side| reach.policies().transport_decisions(side, &source, &destination));
+                    .map(|side| input.policies().transport_decisions(side, &source, &destination));
                 for Group { transports, egress, ingress } in &self.groups {
                     let what = line::transports(transports);
                     let place =

@@ -31,8 +31,8 @@ pub(super) fn ours(input: &Input) -> BTreeSet<String> {
     for (workload, endpoints) in &input.workloads {
         let name = line::name(workload);
         let sides = [
-            (Direction::Egress, "=>", reach.allowed_transports(endpoints, &any)),
-            (Direction::Ingress, "<=", reach.allowed_transports(&any, endpoints)),
+            (Direction::Egress, "=>", reach.allowed_transports(&input.index, endpoints, &any)),
+            (Direction::Ingress, "<=", reach.allowed_transports(&input.index, &any, endpoints)),
         ];
         for (side, arrow, passing) in sides {
             if !passing.is_empty() {
@@ -54,8 +54,8 @@ fn is_unprotected(input: &Input, endpoints: &[Endpoint], side: Direction) -> boo
     let reach = input.reach();
     let is_default = |endpoint: &Endpoint, other: &Endpoint| {
         let parts = match side {
-            Direction::Egress => reach.policies().transport_decisions(side, endpoint, other),
-            Direction::Ingress => reach.policies().transport_decisions(side, other, endpoint),
+            Direction::Egress => input.policies().transport_decisions(side, endpoint, other),
+            Direction::Ingress => input.policies().transport_decisions(side, other, endpoint),
         };
         parts
             .iter()
