@@ -5,10 +5,12 @@ use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 
 use netenf_analysis::unchecked::UncheckedKind;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped_line, pluralize, print, report};
+use crate::output::{place, report_advice, self, escaped_line, pluralize, print, report};
 use crate::wiring::FlowInput;
 use crate::wiring::policies::PolicyInput;
 use crate::wiring::policies::overview::{Declaring, Inventory};
@@ -68,10 +70,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report(&format!("warning: {}", escaped_line(text)));
     }
     if overview.unread.len() > WARNINGS {
-        report(&format!(
-            "warning: and {} more; kubectl netenf audit lists all",
-            overview.unread.len() - WARNINGS
-        ));
+        let more = overview.unread.len() - WARNINGS;
+        report_advice(advice![format!("warning: and {more} more; "), Subcommand::Audit, " lists all"]);
     }
     let text = match args.output {
         Format::Html => netenf_map::html(&overview),
@@ -116,7 +116,8 @@ fn undrawn_note(inventory: &Inventory) -> Option<String> {
     });
     let texts: BTreeSet<&str> = selected.map(|connection| &*connection.text).collect();
     let (count, first) = (pluralize(texts.len(), "declared connection"), texts.first()?);
+    let command = Subcommand::Derive.with(["--explain"]).line(place());
     Some(format!(
-        "not drawn: {count} without a known peer or port, such as {first}; kubectl netenf derive --explain lists all"
+        "not drawn: {count} without a known peer or port, such as {first}; {command} lists all"
     ))
 }

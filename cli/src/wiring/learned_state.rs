@@ -6,7 +6,7 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
-use netenf_analysis::recorded_traffic::{Coverage, RecordedTraffic};
+use netenf_analysis::recorded_traffic::{Timeline, RecordedTraffic};
 use netenf_api::{Direction, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
@@ -172,14 +172,15 @@ impl LearnedState {
     pub(crate) fn traffic(&self, index: Index) -> RecordedTraffic {
         let (mut index, edges) = (self.with_enforcement(index), self.edges());
         index.add_seen_resolvers(&edges);
-        let coverage = Coverage::Recordings(self.recorded());
+        let timeline = Timeline::Recordings(self.recorded());
         RecordedTraffic {
             edges,
             index,
-            coverage,
+            timeline,
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
             unchecked: Vec::new(),
+            unread: Vec::new(),
             active: self.active.clone(),
             source: None,
         }

@@ -3,6 +3,10 @@
 use std::sync::Arc;
 
 use clap::ValueEnum;
+use netenf_proposals::render;
+use netenf_proposals::text::{Place, Subcommand};
+use netenf_store::Resource;
+use netenf_analysis::coverage::describe_unwatched;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
@@ -111,7 +115,17 @@ impl Recording {
             };
             let unlisted: u64 =
                 learned.denials.iter().filter(is_unlisted).map(|denial| denial.count).sum();
-            notes.extend((unlisted > 0).then(|| format!("left out: denied flows without a port ({unlisted}); kubectl netenf flows --verdict denied lists them")));
+            if unlisted > 0 {
+                let command = Subcommand::Flows.with(["--verdict", "denied"]).with(
+                    input.files.iter().flat_map(|file| ["--input-file".into(), file.to_string_lossy()]),
+                );
+                let command = command.line(&Place::default());
+                notes.push(format!("left out: denied flows without a port ({unlisted}); {command} lists them"));
+            }
+            let with_gaps = learned.proposals.iter().filter(|proposal| !proposal.gaps.is_empty());
+            let objects: Vec<Resource> =
+                with_gaps.map(|proposal| render::proposal(proposal, None).into()).collect();
+            notes.extend(describe_unwatched(&index, &objects));
             state.add(&learned, &recorded);
             state.extend_active(times.into_activity(&learned.edges, &index));
         }

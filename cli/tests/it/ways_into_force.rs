@@ -83,6 +83,20 @@ fn an_emptied_file_stops_the_preflight_and_not_allow() {
     assert_eq!(environment.run("promote --all -A --protect --dir policies").code, 3);
 }
 
+#[rstest]
+#[case::cut_off("\n---\n{kind: Ingress, metadata: {name: front")]
+#[case::wrong_type("\n---\n{apiVersion: v1, kind: Service, metadata: {name: front}, spec: {ports: 80}}")]
+fn an_object_that_cannot_be_read_fails_the_preflight(#[case] rest: &str) {
+    let environment = Environment::with_testdata("agreement/control-allowed");
+    environment
+        .run_ok("learn --input-file flows.jsonl --cluster-state objects.yaml --dir policies");
+    environment.run_ok(&format!("{PROTECT} --dry-run"));
+    environment.write("objects.yaml", environment.read("objects.yaml") + rest);
+    let run = environment.run(PROTECT);
+    assert!(run.code == 1 && run.stdout.contains("objects that could not be read: 1"), "{run}");
+    environment.run_ok(&format!("{PROTECT} --accept unseen"));
+}
+
 #[test]
 fn the_hint_for_a_monitor_admits_only_the_scraper() {
     let environment = with_webhook();

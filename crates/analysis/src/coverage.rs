@@ -12,8 +12,21 @@ use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::gap::is_ongoing;
 use netenf_proposals::lifecycle::Resource;
 
+mod recorded_time;
+
+pub use recorded_time::RecordedTime;
+
 /// The most parts that a line names.
 const MAX_NAMED: usize = 5;
+
+/// What was watched of one workload in one direction.
+#[derive(Debug, Clone, Default)]
+pub struct Coverage {
+    /// When flows were recorded, without the outages of the source.
+    pub time: RecordedTime,
+    /// What was left out during that time.
+    pub unwatched: BTreeSet<Unwatched>,
+}
 
 /// A part of a workload's traffic that nobody watches. Its connections get no rule and no violation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

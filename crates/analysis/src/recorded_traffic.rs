@@ -11,7 +11,8 @@ use netenf_policy::Selector;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
-use crate::preflight::{DeclaredConnection, LiveSource, RecordedTime};
+use crate::coverage::{self, Coverage, RecordedTime};
+use crate::preflight::{DeclaredConnection, LiveSource};
 use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
@@ -24,7 +25,7 @@ pub struct RecordedTraffic {
     /// The cluster's objects.
     pub index: Index,
     /// When flows were recorded.
-    pub coverage: Coverage,
+    pub timeline: Timeline,
     /// When a folder recorded the calls of each namespace.
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
@@ -33,13 +34,15 @@ pub struct RecordedTraffic {
     pub declared: Vec<DeclaredConnection>,
     /// The declared connections of which an end or the port is unknown.
     pub unchecked: Vec<UncheckedConnection>,
+    /// The objects that could not be read, so that what they declare is unknown.
+    pub unread: Vec<String>,
     /// The agent's source, for a preflight on a cluster.
     pub source: Option<LiveSource>,
 }
 
 /// When flows were recorded.
 #[derive(Debug)]
-pub enum Coverage {
+pub enum Timeline {
     /// In the time of a folder's recordings, which is the same for all objects.
     Recordings(RecordedTime),
     /// Since each object began to learn, and until this second.
@@ -55,29 +58,30 @@ impl RecordedTraffic {
         last_flow: Option<jiff::Timestamp>,
     ) -> Self {
         let counted = objects.iter().filter_map(|stored| stored.object.learned_period().1);
-        let coverage = match counted.map(|time| time.0).chain(last_flow).max() {
-            Some(end) => Coverage::AgentUntil(end.as_second()),
-            None => Coverage::Recordings(RecordedTime::default()),
+        let timeline = match counted.map(|time| time.0).chain(last_flow).max() {
+            Some(end) => Timeline::AgentUntil(end.as_second()),
+            None => Timeline::Recordings(RecordedTime::default()),
         };
         let edges = evidence::edges(objects, &index);
         index.add_seen_resolvers(&edges);
         Self {
             edges,
             index,
-            coverage,
+            timeline,
             is_complete: true,
             active: BTreeMap::new(),
             declared: Vec::new(),
             unchecked: Vec::new(),
+            unread: Vec::new(),
             source: None,
         }
     }
 
     /// Adds the state of the agent's source. A replay has no flows of the present.
     pub fn set_source(&mut self, status: &FlowSourceStatus, now: jiff::Timestamp) {
-        let counted = match self.coverage {
-            Coverage::AgentUntil(end) => Some(end),
-            Coverage::Recordings(_) => None,
+        let counted = match self.timeline {
+            Timeline::AgentUntil(end) => Some(end),
+            Timeline::Recordings(_) => None,
         };
         let last = counted.max(status.last_flow.as_ref().map(|time| time.0.as_second()));
         let unlisted = &status.nodes_without_sockets;
@@ -92,13 +96,16 @@ impl RecordedTraffic {
         });
     }
 
-    /// The time in which flows were recorded for an object.
-    pub fn time_of(&self, object: &Resource) -> RecordedTime {
-        self.coverage.time_of(object)
+    /// What was watched of the workload and the direction of an object.
+    pub fn coverage_of(&self, object: &Resource) -> Coverage {
+        Coverage {
+            time: self.timeline.time_of(object),
+            unwatched: coverage::unwatched(&self.index, object),
+        }
     }
 }
 
-impl Coverage {
+impl Timeline {
     /// The time in which flows were recorded for an object.
     pub fn time_of(&self, object: &Resource) -> RecordedTime {
         match self {

@@ -20,7 +20,7 @@ use crate::endpoint::EndpointPattern;
 use crate::evaluator::monitor::DeniedTraffic;
 use crate::fit::{lacks_namespace, workload_of};
 use crate::preflight::{DeclaredConnection, RecordedTime};
-use crate::recorded_traffic::Coverage;
+use crate::recorded_traffic::Timeline;
 use crate::recorded_traffic::evidence::subject;
 
 mod activity;
@@ -41,7 +41,7 @@ pub struct Usage<'a> {
     /// The recorded connections.
     pub edges: &'a [ObservedEdge],
     /// When they were recorded.
-    pub coverage: &'a Coverage,
+    pub timeline: &'a Timeline,
     /// When a folder recorded the calls of each namespace.
     pub active: &'a BTreeMap<String, RecordedTime>,
     /// The connections that the objects declare.
@@ -183,8 +183,8 @@ impl Usage<'_> {
 
     /// Whether the recordings of a folder show the client for too little of the unused time.
     fn is_unseen(&self, ends: &[PeerRef; 2], unused: &Unused<'_>, last_call: Option<i64>) -> bool {
-        let (Cause::Idle(idle), Coverage::Recordings(_), Some(_)) =
-            (unused.cause, self.coverage, &ends[0].namespace)
+        let (Cause::Idle(idle), Timeline::Recordings(_), Some(_)) =
+            (unused.cause, self.timeline, &ends[0].namespace)
         else {
             return false;
         };
@@ -242,7 +242,7 @@ impl Usage<'_> {
                 Keep::Recent,
                 is_gone
                     && rules.iter().any(|(object, _)| {
-                        self.coverage.time_of(object).since(last_use) < self.limit.min(GRACE)
+                        self.timeline.time_of(object).since(last_use) < self.limit.min(GRACE)
                     }),
             ),
             (Keep::Gaps, !is_gone && without_gaps < self.limit),
@@ -264,9 +264,9 @@ impl Usage<'_> {
         [client, server]: &[PeerRef; 2],
         object: &Resource,
     ) -> (i64, i64) {
-        let recorded = match self.coverage {
-            Coverage::AgentUntil(_) => &self.coverage.time_of(object),
-            Coverage::Recordings(_) => {
+        let recorded = match self.timeline {
+            Timeline::AgentUntil(_) => &self.timeline.time_of(object),
+            Timeline::Recordings(_) => {
                 let Some(time) = client
                     .namespace
                     .iter()

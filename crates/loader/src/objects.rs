@@ -299,6 +299,16 @@ impl ClusterObjects {
         Ok(())
     }
 
+    /// The objects and parts of files that could not be read.
+    pub fn unreadable(&self) -> Vec<String> {
+        let broken = self.policies.iter().filter_map(|object| match object {
+            Object::Broken { kind, name } if kind.is_empty() => Some(name.clone()),
+            Object::Broken { kind, name } => Some(format!("{kind}/{name}")),
+            _ => None,
+        });
+        broken.collect()
+    }
+
     /// The namespaces that get objects which the files do not show.
     pub fn unrendered_namespaces(&self) -> BTreeSet<String> {
         let others = self

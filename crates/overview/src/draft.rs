@@ -6,8 +6,10 @@ use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapsh
 use netenf_analysis::unchecked::{UncheckedKind, UnroutableCall};
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::text::Subcommand;
 use netenf_policy::{Endpoint, PolicyObject};
 
+use crate::command::command;
 use crate::input::Input;
 use crate::what_if::{self, Declared, Denial, Outcome, Outcomes};
 
@@ -154,7 +156,8 @@ impl Before {
         }
         for object in &(&for_nodes | &node_policies(input)) & &drafted.changed {
             effect.idle.remove(&object);
-            effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared and recorded connections are compared; try others with kubectl netenf check"));
+            let check = command(Subcommand::Check, &[], &[]);
+            effect.doubts.insert(format!("{object} changes the firewall of nodes, for which only declared and recorded connections are compared; try others with {check}"));
         }
         effect
     }

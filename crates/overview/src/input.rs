@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use netenf_analysis::preflight::DeclaredConnection;
 use netenf_analysis::query::QueryContext;
-use netenf_analysis::recorded_traffic::Coverage;
+use netenf_analysis::recorded_traffic::Timeline;
 use netenf_api::Violation;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
@@ -37,7 +37,7 @@ pub struct Input<'a> {
     /// The recorded connections.
     pub edges: &'a [ObservedEdge],
     /// When they were recorded.
-    pub coverage: &'a Coverage,
+    pub timeline: &'a Timeline,
     /// Whether no connection was dropped at a limit.
     pub has_all_edges: bool,
     /// What shows which rules are no longer used; `None` if that is not asked.

@@ -9,7 +9,7 @@ use netenf_analysis::connection::recorded;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::{DeclaredConnection, Host, RecordedTime};
-use netenf_analysis::recorded_traffic::Coverage;
+use netenf_analysis::recorded_traffic::Timeline;
 use netenf_api::{PeerRef, Violation};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -91,12 +91,12 @@ impl<'a> Traffic<'a> {
                 violations: violations.remove(&position).unwrap_or_default(),
             });
         }
-        let window = match input.coverage {
-            Coverage::Recordings(time) => window(time),
-            Coverage::AgentUntil(_) => {
+        let window = match input.timeline {
+            Timeline::Recordings(time) => window(time),
+            Timeline::AgentUntil(_) => {
                 let resources = input.context.resources.iter();
                 let windows =
-                    resources.filter_map(|object| window(&input.coverage.time_of(object)));
+                    resources.filter_map(|object| window(&input.timeline.time_of(object)));
                 windows.max_by_key(|window| window.seconds)
             }
         };

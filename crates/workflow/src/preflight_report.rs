@@ -43,8 +43,8 @@ pub fn preflight_warnings(
             .into_iter()
             .filter(|check| check.result == CheckResult::Fail && is_about_traffic(check.name))
         {
-            // A silent source is the same for all.
-            if check.name == CheckName::Source
+            // A silent source and an unreadable object are the same for all.
+            if matches!(check.name, CheckName::Source | CheckName::Unseen)
                 && !listed.insert((check.message.clone(), check.details.clone()))
             {
                 continue;

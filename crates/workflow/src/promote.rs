@@ -281,9 +281,10 @@ impl PromoteRequest {
             let key = policy.key();
             let denied = denied_by.remove(&(key.namespace, key.name)).unwrap_or_default();
             let reach = find_reach(index, policy, edges);
+            let coverage = traffic.coverage_of(object);
             let input = PreflightInput {
                 object,
-                recorded: &traffic.time_of(object),
+                recorded: &coverage.time,
                 denied: (!edges.is_empty()).then_some(denied.as_slice()),
                 // A full folder does not know the connections of all workloads.
                 is_recorded: !traffic.is_complete || workloads.contain(object),
@@ -299,7 +300,8 @@ impl PromoteRequest {
             let mut found = preflight::run_checks(&input, &self.requirements);
             found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
             found.extend(cluster.run(object));
-            found.extend(preflight::find_blind_spots(index, object, traffic.source.as_ref()));
+            found.extend(preflight::find_blind_spots(index, object, &coverage, traffic.source.as_ref()));
+found.extend(preflight::check_unread(&traffic.unread));
             found.extend(outlook.checks(object, &denied));
             // These say whether it is time to begin.
             found.retain(|check| {

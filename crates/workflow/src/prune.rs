@@ -62,7 +62,7 @@ pub fn prune(
     if changes.is_empty() {
         let recorded = selected.iter().filter_map(|stored| {
             if store.is_cluster() {
-                traffic.time_of(&stored.object).window()
+                traffic.timeline.time_of(&stored.object).window()
             } else {
                 traffic.active.get(&stored.object.key().namespace)?.window()
             }

@@ -1,7 +1,8 @@
 //! Audits each environment of a repository by itself, and joins the results.
 
 use netenf_overview::Overview;
-use netenf_proposals::text::shell_word;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 
 use super::Args;
 use crate::args::GlobalArgs;
@@ -87,17 +88,9 @@ fn with_command(error: CommandError, args: &Args) -> CommandError {
     }
     let places = [("-f", &args.input.filename), ("--base", &args.base)];
     let places = places.into_iter().flat_map(|(flag, paths)| {
-        paths.iter().map(move |path| format!("{flag} {}", shell_word(&path.to_string_lossy())))
+        paths.iter().flat_map(move |path| [flag.into(), path.to_string_lossy()])
     });
-    let flags = args
-        .input
-        .state
-        .other_flags()
-        .into_iter()
-        .filter(|flag| flag != "--render")
-        .map(|flag| shell_word(&flag));
-    error.with_hint(format!(
-        "or render all with kubectl and helm: kubectl netenf audit {} --render",
-        places.chain(flags).collect::<Vec<_>>().join(" ")
-    ))
+    let flags = args.input.state.other_flags().into_iter().filter(|flag| flag != "--render");
+    let command = Subcommand::Audit.with(places).with(flags).with(["--render"]);
+    error.with_hint(advice!["or render all with kubectl and helm: ", command])
 }

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
 use netenf_learn::{Learner, PeerType, Subjects, Workload};
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
 
@@ -89,19 +91,19 @@ impl Args {
 pub(super) fn report_missing_names(count: usize, support: Option<ExtendedSupport>) {
     let how = match support.filter(|_| count > 0) {
         Some(ExtendedSupport::Cilium) => {
-            "Hubble reports names after kubectl netenf export --dns-proxy | kubectl apply -f -"
+            let command = Subcommand::Export.with(["--dns-proxy"]);
+advice!["Hubble reports names after ", command, " | kubectl apply -f -"]
         }
         Some(ExtendedSupport::NodeAgent) => {
-            "node agents report names after kubectl netenf install --set nodeAgent.dnsNames=true"
+            let command = Subcommand::Install.with(["--set", "nodeAgent.dnsNames=true"]);
+advice!["node agents report names after ", command]
         }
         Some(ExtendedSupport::Unsupported | ExtendedSupport::Gke | ExtendedSupport::Eks) | None => {
             return;
         }
     };
-    report(&format!(
-        "hint: no domain name is known of {}; {how}",
-        output::pluralize(count, "outside server")
-    ));
+    let servers = output::pluralize(count, "outside server");
+    output::report_advice(advice![format!("hint: no domain name is known of {servers}; "), how]);
 }
 
 fn report_unassigned(outcome: &LearningResult) {

@@ -7,6 +7,8 @@ use std::path::Path;
 use netenf_api::Backend;
 use netenf_derive::backend::{self, proposal};
 use netenf_derive::{Derivation, Language, Policy, Scope};
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_proposals::merge::declared::{Declared, merge_policy, merge_proposal};
 use netenf_store::{Change, PlainFolder, Resource, ResourceKey, Verb};
 
@@ -79,11 +81,12 @@ pub(crate) fn report_left_out(derivation: &Derivation<'_>, policies: &[Policy<'_
     let native = policies.iter().filter(|policy| proposal::target(policy).is_none()).count();
     let count = native + derivation.denied_namespaces().count();
     if count > 0 && derivation.options.scope == Scope::Workload {
-        report(&format!(
-            "note: left out {} for default-deny and the pods of operators, which cannot be monitored; \
-             kubectl netenf apply writes them",
-            pluralize(count, "object")
-        ));
+        let objects = pluralize(count, "object");
+        output::report_advice(advice![
+            format!("note: left out {objects} for default-deny and the pods of operators, which cannot be monitored; "),
+            Subcommand::Apply,
+            " writes them"
+        ]);
     }
 }
 

@@ -19,6 +19,8 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
 use crate::wiring::{StateArgs, read_index};
 
+const UNREADABLE_OBJECTS: &str = "these objects cannot be read, so rules for tunnels and Services may be missing; save them again";
+
 impl Session {
     /// Shows and writes a plan on the command line.
     pub(crate) fn execute(
@@ -146,12 +148,12 @@ impl StoreView for Session {
             return self.enforcement().map(Some);
         }
         if self.remembered.get().is_none() {
-            let index =
-                read_index(&self.or_remembered(&StateArgs::default()), None, None, &self.reporter).unwrap_or_else(|_| {
-// Allowing a connection may end an outage, and works without the objects.
-self.reporter.send([netenf_workflow::Level::Warning.message("these objects cannot be read, so rules for tunnels and Services may be missing; save them again")]);
-Index::default()
-});
+            let state = self.or_remembered(&StateArgs::default());
+            // Allowing a connection may end an outage, and works without the objects.
+            let index = read_index(&state, None, None, &self.reporter).unwrap_or_else(|_| {
+                self.reporter.send([Level::Warning.message(UNREADABLE_OBJECTS)]);
+                Index::default()
+            });
             self.remembered.get_or_init(|| index);
         }
         Ok(self.remembered.get().filter(|index| !index.is_empty()))

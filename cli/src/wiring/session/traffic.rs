@@ -131,8 +131,9 @@ impl Session {
             .take()
             .map(|all| all.into_expected(&objects.index))
             .unwrap_or_default();
+        let unread = objects.unreadable();
         let index = into_index(objects, &self.reporter);
-        let mut traffic = RecordedTraffic { declared, unchecked, ..self.traffic_with(index)? };
+        let mut traffic = RecordedTraffic { declared, unchecked, unread, ..self.traffic_with(index)? };
         if let Some(cluster) = cluster {
             match cluster.flow_source(None) {
                 Some(source) => traffic.set_source(&source, cluster.server_time()),

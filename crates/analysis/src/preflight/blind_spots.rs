@@ -9,13 +9,13 @@ use netenf_objects::time::observation_time;
 use netenf_objects::{Index, OpenConnections};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
-use netenf_proposals::text::port_name;
+use netenf_proposals::text::{Advice, port_name};
 
 use super::cluster::warning;
 use super::selectors::target;
 use super::window::format_duration;
 use super::{Check, CheckName, CheckResult, failure};
-use crate::coverage;
+use crate::coverage::Coverage;
 
 /// The agent's source of flows.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,6 +32,7 @@ pub struct LiveSource {
 pub fn find_blind_spots(
     index: &Index,
     object: &Resource,
+    coverage: &Coverage,
     source: Option<&LiveSource>,
 ) -> Vec<Check> {
     let misses_open =
@@ -49,7 +50,7 @@ pub fn find_blind_spots(
     let pods = old_pods(index, object).filter(|pods| misses_open && !is_listed(pods));
     let checks = [
         source.and_then(silence),
-        unwatched(index, object),
+        unwatched(coverage),
         lookups,
         pods,
         hidden_addresses(index, object),
@@ -57,8 +58,15 @@ pub fn find_blind_spots(
     checks.into_iter().flatten().collect()
 }
 
-fn unwatched(index: &Index, object: &Resource) -> Option<Check> {
-    let details = coverage::unwatched(index, object).iter().map(ToString::to_string).collect();
+/// Fails for objects that could not be read: they may declare connections, or deny them.
+pub fn check_unread(unread: &[String]) -> Option<Check> {
+    let check = warning(CheckName::Unseen, "objects that could not be read", unread.to_vec())?;
+    let hint = Advice::from("correct them or save them again").or_accept(CheckName::Unseen.as_str());
+    Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+}
+
+fn unwatched(coverage: &Coverage) -> Option<Check> {
+    let details = coverage.unwatched.iter().map(ToString::to_string).collect();
     let check = warning(
         CheckName::Source,
         "parts of the workload's traffic that were not watched",

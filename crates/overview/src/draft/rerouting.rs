@@ -10,11 +10,11 @@ use netenf_analysis::query::qualified_name;
 use netenf_analysis::unchecked::UnroutableCall;
 use netenf_learn::Workload;
 use netenf_objects::Index;
+use netenf_proposals::advice;
+use netenf_proposals::text::{Advice, Subcommand};
 use netenf_policy::{Endpoint, Peer, Policy, Protocol};
 
 use crate::input::Input;
-
-const NEXT_STEP: &str = "try its connections with kubectl netenf check -f";
 
 /// The Services that connections pass.
 #[derive(Default)]
@@ -84,8 +84,8 @@ impl UsedServices {
             broken.map(|((client, service), (_, port))| leads_nowhere(client, service, *port));
         let moved = self.recorded.difference(&after.recorded).map(|((service, called), (server, port))| {
             format!(
-                "port {called} of {} would no longer lead to port {port} of {}, where traffic was recorded; {NEXT_STEP}",
-                qualified_name(service), qualified_name(server)
+                "port {called} of {} would no longer lead to port {port} of {}, where traffic was recorded; {}",
+                qualified_name(service), qualified_name(server), next_step()
             )
         });
         broken.chain(moved).collect()
@@ -127,8 +127,9 @@ pub(super) fn changed_pods(
     });
     let warning = |(workload, _)| {
         format!(
-            "policies may treat the new pods of {} differently from the recorded ones; {NEXT_STEP}",
-            qualified_name(workload)
+            "policies may treat the new pods of {} differently from the recorded ones; {}",
+            qualified_name(workload),
+ next_step()
         )
     };
     differing.map(warning).collect()
@@ -146,4 +147,8 @@ fn is_treated_alike([old, new]: [&Endpoint; 2], policies: &[Arc<Policy>]) -> boo
         && policies.iter().all(|policy| {
             policy.selects(old) == policy.selects(new) && policy.all_peers().all(matches_alike)
         })
+}
+
+fn next_step() -> Advice {
+    advice!["try its connections with ", Subcommand::Check.with(["-f"])]
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use netenf_analysis::reachability::example::PolicyChange;
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
+use netenf_proposals::text::Subcommand;
 use netenf_policy::containment::{covers_peer, covers_ports};
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
@@ -15,6 +16,7 @@ use netenf_policy::{
 
 use super::scope::{Scope, selecting_policies};
 use super::{Drafted, Effect};
+use crate::command::command;
 use crate::input::{Completeness, Input};
 use crate::rule::is_for_dns;
 
@@ -48,9 +50,10 @@ pub(super) fn warnings(
         format!("{sidecar} may hide Services from its pods, which is not evaluated; review it")
     }));
     if effect.recorded > 0 {
+        let check = command(Subcommand::Check, &[], &[]);
         found.extend(scope.at_waypoints.intersection(&drafted.changed).map(|object| {
             format!(
-                "{object} is for a waypoint, so its effect on recorded traffic is unknown; try each client with kubectl netenf check"
+                "{object} is for a waypoint, so its effect on recorded traffic is unknown; try each client with {check}"
             )
         }));
     }

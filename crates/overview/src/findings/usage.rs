@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::coverage::unwatched;
-use netenf_analysis::recorded_traffic::Coverage;
+use netenf_analysis::recorded_traffic::Timeline;
 use netenf_api::{Backend, UncoveredReason};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::pluralize;
@@ -116,7 +116,7 @@ fn is_observable(rule: &Rule, direction: Direction, nodes: &[std::net::IpAddr]) 
 
 /// The time in which the traffic of all pods of a rule was recorded.
 fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Option<Window> {
-    let (cluster, coverage) = (audit.cluster, audit.cluster.input.coverage);
+    let (cluster, timeline) = (audit.cluster, audit.cluster.input.timeline);
     let mut subjects = cluster.subjects(rule.policy).map(|(position, _)| position);
     let direction = Some(render::direction(rule.direction));
     let mut resources = cluster
@@ -127,7 +127,7 @@ fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Opt
     {
         return None;
     }
-    if let Coverage::Recordings(_) = coverage {
+    if let Timeline::Recordings(_) = timeline {
         return audit.traffic.window.filter(|_| subjects.any(|position| is_seen[position]));
     }
     // The agent lists all connections of a workload only while it learns a proposal.
@@ -141,7 +141,7 @@ fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Opt
         let own: Vec<&Resource> =
             member.resources.iter().copied().filter(|own| own.direction() == direction).collect();
         if !own.is_empty() {
-            let found = window(&coverage.time_of(own.into_iter().find(is_learning)?))?;
+            let found = window(&timeline.time_of(own.into_iter().find(is_learning)?))?;
             shortest = shortest.filter(|known| known.seconds < found.seconds).or(Some(found));
         }
     }

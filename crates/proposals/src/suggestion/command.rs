@@ -7,6 +7,8 @@ pub enum Subcommand {
     Ack,
     /// `allow`.
     Allow,
+    /// `apply`.
+    Apply,
     /// `audit`.
     Audit,
     /// `check`.
@@ -95,6 +97,7 @@ impl Subcommand {
         match self {
             Self::Ack => ("ack", Access::Change),
             Self::Allow => ("allow", Access::Change),
+            Self::Apply => ("apply", Access::None),
             Self::Audit => ("audit", Access::None),
             Self::Check => ("check", Access::Read),
             Self::Completion => ("completion", Access::None),
