@@ -27,6 +27,24 @@ const DECLARED: [&str; 10] = [
     "webhook",
 ];
 
+/// The rules of `derive`.
+const RULES: [&str; 14] = [
+    "address",
+    "dns",
+    "exposure",
+    "forwarding",
+    "intent",
+    "operand",
+    "replicas",
+    "role-binding",
+    "route",
+    "scrape",
+    "shipped-policy",
+    "sidecar",
+    "unknown-clients",
+    "webhook",
+];
+
 const PREFLIGHT: &str = "promote --all -n shop --protect --dry-run";
 
 /// What the plugin has printed.
@@ -126,6 +144,59 @@ fn every_verb_knows_each_kind_of_declared_call() {
 }
 
 #[test]
+fn each_rule_of_derive_has_the_same_effect_in_every_verb() {
+    let (plane, folder) = (start(), tempfile::tempdir().unwrap());
+    let (admin, folder) = (plane.admin(), folder.path());
+    let files =
+        ["objects", "more"].map(|name| read(&testdata(&format!("agreement/declared/{name}.yaml"))));
+    let mut objects: Vec<Value> =
+        files.iter().flat_map(|file| file["items"].as_array().unwrap().clone()).collect();
+    let add = |objects: &[Value]| fs::write(folder.join("objects.json"), list(objects)).unwrap();
+    create(admin, &objects);
+    add(&objects);
+    // The order of objects differs, and so does that of lists.
+    let compare = |command: &str, files: &str, fields: &[&str]| {
+        let [live, saved] = ["", files].map(|source| {
+            let mut summary = ask(admin, folder, &format!("{command} {source} --enforcer cilium"))
+                .summary(fields);
+            summary.1.sort();
+            summary
+        });
+        assert_eq!(live, saved, "{command}");
+        assert!(!live.1.is_empty(), "{command}");
+    };
+    let [live, saved] = ["", "-f objects.json"].map(|source| {
+        let flags = "--explain --unknown-clients namespace --enforcer cilium";
+        derived_for_shop(&ask(admin, folder, &format!("derive -n shop {flags} {source}")).output)
+    });
+    assert_eq!(saved.iter().map(|[rule, ..]| &**rule).collect::<BTreeSet<_>>(), RULES.into());
+    // A cluster has the workloads of operators in place of their custom resources, and ships no policy.
+    let only_in_files = ["operand", "shipped-policy"];
+    let [live, saved] = [live, saved].map(|mut edges| {
+        edges.retain(|[rule, workload, _]| {
+            !only_in_files.contains(&&**rule) && !workload.contains("alertmanager")
+        });
+        edges
+    });
+    assert_eq!(live, saved);
+
+    let (policies, state) =
+        (["Ingress", "Egress"].map(closing_policy), "--cluster-state objects.json");
+    fs::write(folder.join("policy.json"), list(&policies)).unwrap();
+    compare("diff -A --draft policy.json", state, &["from", "to", "port", "verdict"]);
+    create(admin, &policies.each_ref().map(monitored));
+    compare(PREFLIGHT, state, &["item", "result"]);
+    send(admin, "delete", &policies.each_ref().map(monitored));
+    create(admin, &policies);
+    objects.extend(policies);
+    add(&objects);
+    compare("audit --all -n shop", state, &["check", "severity", "message"]);
+    compare("check --all -n shop", state, &["from", "to", "port", "verdict"]);
+    compare("explain shop/deploy/control", state, &["name", "port"]);
+    compare("map --output-file -", state, &["state"]);
+}
+
+#[test]
 fn what_is_not_read_or_not_evaluated_is_named() {
     let plane = start();
     let (admin, folder) = (plane.admin(), &testdata("agreement/control-allowed"));
@@ -191,8 +262,27 @@ impl Answer {
     }
 }
 
+/// The rule, the workload and the port of each end of a derived connection that is in the shop.
+fn derived_for_shop(explained: &Value) -> BTreeSet<[String; 3]> {
+    let mut found = BTreeSet::new();
+    for edge in explained["edges"].as_array().unwrap() {
+        let ends = ["source", "destination"].map(|end| edge[end].as_str().unwrap());
+        for workload in ends.into_iter().filter(|end| end.starts_with("shop/")) {
+            for evidence in edge["evidence"].as_array().unwrap() {
+                found.insert([
+                    evidence["rule"].as_str().unwrap().to_owned(),
+                    workload.to_owned(),
+                    edge["port"].to_string(),
+                ]);
+            }
+        }
+    }
+    found
+}
+
 fn start() -> ControlPlane {
     let schemaless_kinds = vec![
+        "Alertmanager",
         "AuthorizationPolicy",
         "CiliumNetworkPolicy",
         "Gateway",

@@ -170,7 +170,9 @@ impl Declarations {
         all.add_running(self.documents.clone());
         let options =
             Options { enforcer: Some(Plugin::OTHER), scope: Scope::Workload, ..options.clone() };
-        let Ok((Derivation { mut edges, .. }, _)) = find_connections(&all, &[], &options) else {
+        let Ok((Derivation { mut edges, workloads, .. }, _)) =
+            find_connections(&all, &[], &options)
+        else {
             return Vec::new();
         };
         edges.retain_mut(|edge| {
@@ -185,7 +187,28 @@ impl Declarations {
             });
             !edge.evidence.is_empty()
         });
-        edges
+        // The pods of a custom resource are those of the workloads that its operator has created.
+        let with_running_client = |edge: Edge| {
+            let EdgeEnd::Workload(client) = &edge.source else { return vec![edge] };
+            let Some(operand) =
+                workloads.get(client).filter(|workload| workload.origin == Origin::Operand)
+            else {
+                return vec![edge];
+            };
+            let running = workloads.values().filter(|workload| {
+                workload.origin == Origin::Manifest
+                    && workload.id.namespace == client.namespace
+                    && operand.selector.matches(&workload.labels)
+            });
+            let edges: Vec<_> = running
+                .map(|workload| Edge {
+                    source: EdgeEnd::Workload(workload.id.clone()),
+                    ..edge.clone()
+                })
+                .collect();
+            if edges.is_empty() { vec![edge] } else { edges }
+        };
+        edges.into_iter().flat_map(with_running_client).collect()
     }
 
     /// Adds an object or a list, except what only repeats its owner's template: most of a cluster.

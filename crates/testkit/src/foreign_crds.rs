@@ -16,7 +16,8 @@ const POLICY_GROUP: &str = "policy.networking.k8s.io";
 const CALICO_GROUP: &str = "projectcalico.org";
 
 /// Kind, plural, group, version and scope.
-const KINDS: [[&str; 5]; 10] = [
+const KINDS: [[&str; 5]; 11] = [
+    ["Alertmanager", "alertmanagers", "monitoring.coreos.com", "v1", "Namespaced"],
     ["AuthorizationPolicy", "authorizationpolicies", "security.istio.io", "v1", "Namespaced"],
     ["AdminNetworkPolicy", "adminnetworkpolicies", POLICY_GROUP, "v1alpha1", "Cluster"],
     [
