@@ -68,7 +68,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection, or add a rule for an uncovered item, a violation or a suggestion'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
@@ -732,8 +732,11 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l ascii -d 'Draw borders with ASCII characters'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s h -l help -d 'Print help (see more with \'--help\')'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l from -d 'The client: a workload, an address, a CIDR, apiserver or world' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l to -d 'The server and the port of its pods: a workload, an address, a CIDR, a domain name or apiserver' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cidr -d 'Allow a CIDR that contains the addresses that were seen (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l except -d 'CIDR that --any leaves out, such as a network of the cluster (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster-state -d 'File or folder with the cluster\'s objects, for the ID of a connection (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -966,6 +969,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'How long namespace/NAME waits for the denials that are still on their way' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1175,6 +1179,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l from -d 'Select connections from this endpoint: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l to -d 'Select connections to this endpoint, written as for --from (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l reason -d 'Reason for the acknowledgement, in at most 1024 characters' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l cluster-state -d 'File or folder with the cluster\'s objects, for the ID of a connection (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s o -l output -d 'Output: name' -r -f -a "name\t''"
@@ -2080,7 +2085,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Add a rule for an uncovered item, a violation or a suggestion'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection, or add a rule for an uncovered item, a violation or a suggestion'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'

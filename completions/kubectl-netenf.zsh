@@ -538,7 +538,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (diff)
@@ -616,7 +616,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (review)
@@ -667,8 +667,11 @@ never\:"Never"))' \
 ;;
 (allow)
 _arguments "${_arguments_options[@]}" : \
+'--from=[The client\: a workload, an address, a CIDR, apiserver or world]:ENDPOINT:_default' \
+'--to=[The server and the port of its pods\: a workload, an address, a CIDR, a domain name or apiserver]:ENDPOINT:PORT:_default' \
 '*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
 '*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
+'*--cluster-state=[File or folder with the cluster'\''s objects, for the ID of a connection (repeatable)]:PLACE:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -712,7 +715,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::ids -- IDs of uncovered items, violations or suggestions:_default' \
+'*::ids -- IDs of connections, uncovered items, violations or suggestions:_default' \
 && ret=0
 ;;
 (ignore)
@@ -762,7 +765,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (relearn)
@@ -813,7 +816,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (promote)
@@ -896,7 +899,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (confirm)
@@ -906,6 +909,7 @@ _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
+'--wait=[How long namespace/NAME waits for the denials that are still on their way]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -946,7 +950,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (demote)
@@ -1012,7 +1016,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (violations)
@@ -1100,7 +1104,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (ack)
@@ -1110,6 +1114,7 @@ _arguments "${_arguments_options[@]}" : \
 '*--from=[Select connections from this endpoint\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or DNS name, world, host or apiserver (repeatable)]:ENDPOINT:_default' \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \
 '--reason=[Reason for the acknowledgement, in at most 1024 characters]:TEXT:_default' \
+'*--cluster-state=[File or folder with the cluster'\''s objects, for the ID of a connection (repeatable)]:PLACE:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '-o+[Output\: name]:FORMAT:(name)' \
@@ -1155,7 +1160,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::ids -- IDs of violations:_default' \
+'*::ids -- IDs of violations or connections:_default' \
 && ret=0
 ;;
 (prune)
@@ -1222,7 +1227,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (export)
@@ -1292,7 +1297,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (history)
@@ -1340,7 +1345,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (rollback)
@@ -1389,7 +1394,7 @@ never\:"Never"))' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
 && ret=0
 ;;
 (check)
@@ -2241,7 +2246,7 @@ _kubectl-netenf_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Add a rule for an uncovered item, a violation or a suggestion' \
+'allow:Allow a connection, or add a rule for an uncovered item, a violation or a suggestion' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
@@ -2362,7 +2367,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Add a rule for an uncovered item, a violation or a suggestion' \
+'allow:Allow a connection, or add a rule for an uncovered item, a violation or a suggestion' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \

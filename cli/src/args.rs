@@ -101,6 +101,11 @@ impl GlobalArgs {
         Self { dir: None, namespace: Some(namespace), cluster: Some(cluster), ..self.clone() }
     }
 
+    /// The same flags with this namespace, whatever `-n` and `-A` say.
+    pub(crate) fn in_namespace(&self, name: &str) -> Self {
+        Self { namespace: Some(name.to_owned()), all_namespaces: false, ..self.clone() }
+    }
+
     /// Whether the command works in all namespaces.
     pub(crate) fn is_all_namespaces(&self) -> bool {
         self.selected_namespace().is_none()

@@ -79,7 +79,7 @@ impl CommandError {
     /// The message, its causes and its hints in one line.
     pub(crate) fn describe(&self) -> String {
         let hints = self.0.hints.iter().map(|hint| hint.text(crate::output::place()));
-hints.fold(self.text(), |line, hint| format!("{line}; {hint}"))
+        hints.fold(self.text(), |line, hint| format!("{line}; {hint}"))
     }
 
     fn text(&self) -> String {

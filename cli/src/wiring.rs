@@ -2,6 +2,7 @@
 
 pub(crate) mod agent_status;
 pub(crate) mod cluster_state;
+pub(crate) mod connections;
 pub(crate) mod derivation;
 pub(crate) mod endpoint_filter;
 mod flow_input;
@@ -11,6 +12,7 @@ pub(crate) mod learned_state;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
 pub(crate) mod manifest;
+pub(crate) mod namespace_report;
 pub(crate) mod namespace_selection;
 pub(crate) mod policies;
 mod progress;

@@ -26,5 +26,5 @@ done < <(grep -E '^(## |\$ kubectl netenf )' "$here/../tutorial.md")
 mv map.html "$programs/netenf-map.html"
 rm -rf "$programs/deploy"
 mv deploy "$programs/deploy"
-printf '\n# The exported policy is in %s\n' "$programs/deploy"
+printf '\n# The exported policies are in %s\n' "$programs/deploy"
 printf '# Open the map in a browser: file://%s\n' "$programs/netenf-map.html"

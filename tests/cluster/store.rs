@@ -2,6 +2,7 @@
 
 mod benchmark;
 mod failure;
+mod namespace;
 mod parity;
 mod user;
 mod watch;

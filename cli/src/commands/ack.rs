@@ -10,6 +10,7 @@ use netenf_workflow::AcknowledgeRequest;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print};
+use crate::wiring::connections::{ObjectFiles, parse_ids};
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::session::Session;
 
@@ -18,6 +19,8 @@ use crate::wiring::session::Session;
 /// Acknowledged connections stay denied, and new ones are only counted. To permit them, use allow.
 /// IDs are those that violations prints; the first four characters are enough if they are unique.
 /// Invalid IDs do not prevent changes to the others.
+///
+/// The ID of a connection begins with c. It stays blocked at both ends, and nothing asks about it again.
 #[derive(Debug, clap::Args)]
 #[command(override_usage = "kubectl netenf ack --reason <TEXT> [OPTIONS] <ID>...
        kubectl netenf ack --reason <TEXT> [OPTIONS] --all
@@ -32,7 +35,7 @@ use crate::wiring::session::Session;
   # Remove an acknowledgement
   kubectl netenf ack vf760ecfd --undo --dir policies")]
 pub(crate) struct Args {
-    /// IDs of violations
+    /// IDs of violations or connections
     #[arg(value_name = "ID", required_unless_present_any = ["all", "selector"])]
     ids: Vec<String>,
     /// All violations, or all that match --from and --to
@@ -53,6 +56,8 @@ pub(crate) struct Args {
     #[arg(short, long)]
     yes: bool,
     #[command(flatten)]
+    objects: ObjectFiles,
+    #[command(flatten)]
     dry_run: DryRunArgs,
     /// Output: name
     #[arg(short, long, value_enum, value_name = "FORMAT")]
@@ -67,6 +72,13 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let store = global.with_store()?;
+    if let Some(connections) = parse_ids(&args.ids)? {
+        let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?;
+        let (traffic, reason) =
+            (session.expected_traffic(&args.objects.state(), &store)?, args.reason.as_deref());
+        let plan = netenf_workflow::block_connections(&session, &traffic, &connections, reason)?;
+        return Ok(session.await_agent_quietly(global, session.execute(global, plan)?)?.0);
+    }
     // An ID needs no namespace, so that of the context only limits --all.
     let global = if args.ids.is_empty() { &store } else { global };
     let request = AcknowledgeRequest {

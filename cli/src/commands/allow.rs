@@ -1,15 +1,21 @@
-//! `allow`: adds rules for uncovered items, violations and suggested port ranges.
+//! `allow`: adds rules for connections, uncovered items, violations and suggested port ranges.
 
 use std::net::IpAddr;
 
 use ipnet::IpNet;
-use netenf_workflow::AllowBy;
+use netenf_analysis::endpoint::EndpointPattern;
+use netenf_workflow::{AllowBy, ConnectionRef};
 
+use super::check::parse_destination;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
+use crate::wiring::connections::{ObjectFiles, parse_ids};
 use crate::wiring::session::Session;
 
-/// Add a rule for an uncovered item, a violation or a suggestion
+/// Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
+///
+/// A connection is opened at both ends. Name it by --from and --to, or by the ID that begins with c
+/// and that promote and confirm print for a namespace. The other IDs change one policy.
 ///
 /// IDs are those that diff, violations and the preflight print; the first four characters are
 /// enough if they are unique. By default an external peer is allowed only by the addresses that
@@ -18,6 +24,9 @@ use crate::wiring::session::Session;
 /// and pods of another cluster.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
+  # Allow a connection before it is made for the first time
+  kubectl netenf allow --from deployment/web --to statefulset/db:5432 -n shop --dir policies
+
   # Allow an external peer by all addresses that were seen
   kubectl netenf allow u3f9k2a --dir policies
 
@@ -30,9 +39,15 @@ use crate::wiring::session::Session;
   # Show what a suggested port range would change
   kubectl netenf allow s81c0qz --dir policies --dry-run")]
 pub(crate) struct Args {
-    /// IDs of uncovered items, violations or suggestions
-    #[arg(value_name = "ID", required = true)]
+    /// IDs of connections, uncovered items, violations or suggestions
+    #[arg(value_name = "ID", required_unless_present = "from", conflicts_with = "from")]
     ids: Vec<String>,
+    /// The client: a workload, an address, a CIDR, apiserver or world
+    #[arg(long, value_name = "ENDPOINT", requires = "to")]
+    from: Option<String>,
+    /// The server and the port of its pods: a workload, an address, a CIDR, a domain name or apiserver
+    #[arg(long, value_name = "ENDPOINT:PORT", requires = "from")]
+    to: Option<String>,
     /// Allow each address that was seen (the default for external peers)
     #[arg(long, group = "choice")]
     addresses: bool,
@@ -54,13 +69,17 @@ pub(crate) struct Args {
     #[arg(long, group = "choice")]
     peer: bool,
     #[command(flatten)]
+    objects: ObjectFiles,
+    #[command(flatten)]
     dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     // An ID needs no namespace, so that of the context does not limit the search.
-    let session = Session::open_for_change(&global.with_store()?, "allow", args.dry_run.mode)?;
+    let store = &global.with_store()?;
+    let connections = args.connections(store)?;
+    let session = Session::open_for_change(store, "allow", args.dry_run.mode)?;
     let by = match args {
         Args { cidr, .. } if !cidr.is_empty() => AllowBy::Networks(cidr),
         Args { any: true, except, .. } => AllowBy::Any(except),
@@ -69,9 +88,33 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Args { peer: true, .. } => AllowBy::Peer,
         Args { .. } => AllowBy::Narrowest,
     };
+    if let Some(connections) = connections {
+        let traffic = session.expected_traffic(&args.objects.state(), store)?;
+        let mut plan = netenf_workflow::allow_connections(&session, &traffic, &connections, by)?;
+        if args.dry_run.mode.is_some() {
+            session.add_diffs(&mut plan)?;
+        }
+        return Ok(session.await_agent_quietly(global, session.execute(global, plan)?)?.0);
+    }
     let mut plan = netenf_workflow::allow(&session, &args.ids, global.selected_namespace(), by)?;
     session.add_diffs(&mut plan)?;
     session.await_agent(global, session.execute(global, plan)?)
+}
+
+impl Args {
+    /// `None` for the IDs of single policies.
+    fn connections(&self, global: &GlobalArgs) -> Result<Option<Vec<ConnectionRef>>, CommandError> {
+        let (Some(from), Some(to)) = (&self.from, &self.to) else { return parse_ids(&self.ids) };
+        let (server, port, protocol) = parse_destination(to)?;
+        // Messages name an outside server in this way.
+        let parse = |text: &str| {
+            let is_outside = |rest: &&str| rest.contains(['.', ':']);
+            let text = text.strip_prefix("external/").filter(is_outside).unwrap_or(text);
+            EndpointPattern::parse(text, global.selected_namespace())
+        };
+        let (client, server) = (parse(from)?, parse(server)?);
+        Ok(Some(vec![ConnectionRef::Ends { client, server, transport: (protocol, port) }]))
+    }
 }
 
 /// Parses a CIDR. An address without a prefix length is refused, as it is often a mistake.

@@ -86,7 +86,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 }
 
 /// Parses `ENDPOINT:PORT[/PROTOCOL]`.
-fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), CommandError> {
+pub(super) fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), CommandError> {
     let invalid = |what: &str| {
         CommandError::usage(format!("{text:?} {what}")).with_hint(
             "write ENDPOINT:PORT[/PROTOCOL], for example deployment/web:8080/TCP or [2001:db8::1]:443",

@@ -1,8 +1,16 @@
 //! `confirm`: keeps protect mode after `promote --protect --revert-after`.
 
+use std::time::Duration;
+
+use netenf_proposals::text::format_duration;
+use netenf_workflow::{Level, Plan};
+
 use crate::args::{DryRunArgs, GlobalArgs};
+use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::wiring::StateArgs;
+use crate::wiring::connections::Undecided;
+use crate::wiring::namespace_report::print_checks;
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -11,8 +19,14 @@ use crate::wiring::session::Session;
 ///
 /// After promote --protect --revert-after TIME, the agent returns the policy to monitor mode unless
 /// you confirm it in time. It also does so if you can no longer reach the cluster.
+///
+/// For namespace/NAME it waits for late flows, and refuses while the trial has blocked a connection
+/// that nobody has decided, or while a node sends no flows.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
+  # Show what the trial of a namespace has blocked, and keep its policies
+  kubectl netenf confirm namespace/shop
+
   # Keep the policies of a workload in protect mode
   kubectl netenf confirm deployment/web -n shop
 
@@ -29,12 +43,18 @@ pub(crate) struct Args {
     /// Confirm all policies of the namespace that have a time limit
     #[arg(long, conflicts_with = "names")]
     all: bool,
+    /// How long namespace/NAME waits for the denials that are still on their way
+    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = clock::parse_seconds)]
+    wait: i64,
     #[command(flatten)]
     dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if let Some(name) = args.selection.namespace()? {
+        return confirm_namespace(&global.in_namespace(name).with_store()?, args, name);
+    }
     let global = &args.namespaces.with_store(global)?;
     let session = Session::open_for_change(global, "confirm", args.dry_run.mode)?;
     let mut found =
@@ -43,4 +63,42 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         args.namespaces.retain(&mut found, &session.index(&StateArgs::default(), global)?)?;
     }
     session.execute(global, netenf_workflow::confirm(&session, &found)?)
+}
+
+fn confirm_namespace(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+) -> Result<Exit, CommandError> {
+    let (mut session, mut plan) = check_trial(global, args, namespace)?;
+    if !plan.operations.is_empty() && args.dry_run.mode.is_none() && args.wait > 0 {
+        let text = format!(
+            "nothing was blocked so far; waiting {} for late flows",
+            format_duration(args.wait)
+        );
+        global.reporter.send([Level::Info.message(text)]);
+        drop(session);
+        std::thread::sleep(Duration::from_secs(args.wait.unsigned_abs()));
+        (session, plan) = check_trial(global, args, namespace)?;
+    }
+    session.execute_for_namespace(namespace, plan)
+}
+
+/// The confirmation, if nothing stands in its way. Otherwise that is printed.
+fn check_trial(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+) -> Result<(Session, Plan), CommandError> {
+    let (session, state) =
+        (Session::open_for_change(global, "confirm", args.dry_run.mode)?, &StateArgs::default());
+    let traffic = session.expected_traffic(state, global)?;
+    let result = netenf_workflow::confirm_namespace(&session, namespace, &traffic)?;
+    if result.undecided.is_empty() && !result.plan.has_errors() {
+        return Ok((session, result.plan));
+    }
+    Undecided { connections: &result.undecided, namespace, state }.print()?;
+    print_checks(&result)?;
+    Err(CommandError::negative(format!("nothing was confirmed in namespace {namespace}"))
+        .with_hint("follow the steps above, and repeat the command before the trial ends"))
 }

@@ -56,7 +56,9 @@ enum Target {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &args.namespaces.with_store(global)?;
+    let namespace = args.selection.namespace()?;
+    let named = namespace.map(|name| global.in_namespace(name));
+    let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
     let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
@@ -66,15 +68,21 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         args.namespaces.retain(&mut found, index)?;
         if args.suspend {
             let plan = netenf_workflow::suspend(&session, &found, index)?;
-            return session.await_agent(global, session.execute(global, plan)?);
+            return session.execute_and_await(global, namespace, plan);
         }
     }
-    let target = args.to.map(|target| match target {
+    // One step back for each policy would turn those that monitor into proposals.
+    let protects = found.iter().any(|stored| stored.object.mode() == Some(Mode::Protect));
+    let default = (namespace.is_some() && protects).then_some(Target::Monitor);
+    let target = args.to.or(default).map(|target| match target {
         Target::Monitor => DemotionTarget::Monitor,
         Target::Proposal => DemotionTarget::Proposal,
     });
     let plan = netenf_workflow::demote(&session, &found, target)?;
-    let exit = session.execute(global, plan)?;
+    let exit = match namespace {
+        Some(name) => session.execute_for_namespace(name, plan)?,
+        None => session.execute(global, plan)?,
+    };
     // After the write, since reading the objects takes time and may be forbidden.
     let demoted = found.iter().map(|stored| &stored.object);
     if demoted.clone().any(|policy| policy.mode_in_force() == Some(Mode::Protect)) {

@@ -10,7 +10,7 @@ use netenf_proposals::text::Subcommand;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{place, report_advice, self, escaped_line, pluralize, print, report};
+use crate::output::{self, escaped_line, place, pluralize, print, report, report_advice};
 use crate::wiring::FlowInput;
 use crate::wiring::policies::PolicyInput;
 use crate::wiring::policies::overview::{Declaring, Inventory};
@@ -71,7 +71,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     if overview.unread.len() > WARNINGS {
         let more = overview.unread.len() - WARNINGS;
-        report_advice(advice![format!("warning: and {more} more; "), Subcommand::Audit, " lists all"]);
+        report_advice(advice![
+            format!("warning: and {more} more; "),
+            Subcommand::Audit,
+            " lists all"
+        ]);
     }
     let text = match args.output {
         Format::Html => netenf_map::html(&overview),

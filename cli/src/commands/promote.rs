@@ -19,6 +19,7 @@ use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
+mod namespace;
 pub(super) mod preflight_summary;
 mod preflight_table;
 
@@ -28,9 +29,15 @@ mod preflight_table;
 /// a preflight is printed first, and nothing is changed unless every check passes or is accepted. It
 /// counts what policies in protect mode allow, and not what others only monitor.
 ///
+/// namespace/NAME covers both directions of every workload. With --protect it asks about each connection
+/// that would be blocked, and on a cluster it starts a trial of ten minutes, which confirm ends.
+///
 /// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
+  # Monitor a whole namespace; it says when to repeat this with --protect
+  kubectl netenf promote namespace/shop --dir policies
+
   # Report what a workload's policies would deny
   kubectl netenf promote deployment/web -n shop --dir policies
 
@@ -39,8 +46,6 @@ mod preflight_table;
 
   # Protect a workload, and accept that uncovered connections are denied
   kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
-#[command(group = clap::ArgGroup::new("reading").multiple(true).args(["protect", "resume", "namespace_selector"]))]
-#[command(group = StateArgs::requiring("reading"))]
 #[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -109,8 +114,14 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &args.namespaces.with_store(global)?;
+    let target = args.selection.namespace()?;
+    args.check_state(target)?;
+    let named = target.map(|name| global.in_namespace(name));
+    let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
     require_agent(global, args.revert_after)?;
+    if let Some(name) = target.filter(|_| !args.resume) {
+        return namespace::run(global, args, name);
+    }
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let is_all =
         args.all || args.namespaces.is_given() || (global.cluster.is_some() && !args.resume);
@@ -127,7 +138,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         if !protecting.is_empty() {
             session.report_preflight(&protecting, traffic.map_or_else(read, Ok).as_ref());
         }
-        return session.await_agent(global, session.execute(global, plan)?);
+        return session.execute_and_await(global, target, plan);
     }
     let mut request = args.request();
     request.rechecks |= args.dry_run.mode.is_some()
@@ -178,6 +189,20 @@ pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
 }
 
 impl Args {
+    /// Fails if objects are given and would not be read.
+    fn check_state(&self, namespace: Option<&str>) -> Result<(), CommandError> {
+        let is_given = self.state.has_files() || !self.state.other_flags().is_empty();
+        let is_read =
+            self.protect || self.resume || self.namespaces.is_given() || namespace.is_some();
+        if is_given && !is_read {
+            return Err(CommandError::usage("the cluster's objects are read only for a preflight")
+                .with_hint(
+                    "add --protect, --resume or --namespace-selector, or promote namespace/NAME",
+                ));
+        }
+        Ok(())
+    }
+
     fn mode(&self) -> Mode {
         if self.protect { Mode::Protect } else { Mode::Monitor }
     }

@@ -18,13 +18,18 @@ pub(crate) fn confirm(action: &str) -> Result<(), CommandError> {
         ))
         .with_hint("confirm with --yes, or preview the change with --dry-run"));
     }
-    report(&format!("{action}? [y/N]"));
-    let mut answer = String::new();
-    std::io::stdin()
-        .read_line(&mut answer)
-        .map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
-    match answer.trim().to_ascii_lowercase().as_str() {
-        "y" | "yes" => Ok(()),
+    match ask(&format!("{action}? [y/N]"))?.as_deref() {
+        Some("y" | "yes") => Ok(()),
         _ => Err(CommandError::negative("nothing was changed")),
     }
+}
+
+/// Prints a question, and returns the answer in lower case; `None` at the end of the input.
+pub(crate) fn ask(question: &str) -> Result<Option<String>, CommandError> {
+    report(question);
+    let mut answer = String::new();
+    let length = std::io::stdin()
+        .read_line(&mut answer)
+        .map_err(|error| CommandError::failed("cannot read the answer").with_cause(error))?;
+    Ok((length > 0).then(|| answer.trim().to_ascii_lowercase()))
 }

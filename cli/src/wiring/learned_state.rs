@@ -6,7 +6,7 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
-use netenf_analysis::recorded_traffic::{Timeline, RecordedTraffic};
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Timeline};
 use netenf_api::{Direction, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;

@@ -3,9 +3,6 @@
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use netenf_proposals::render;
-use netenf_proposals::text::{Place, Subcommand};
-use netenf_store::Resource;
 use netenf_analysis::coverage::describe_unwatched;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::preflight::RecordedTime;
@@ -18,6 +15,9 @@ use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
 use netenf_loader::ClusterObjects;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::backend::capabilities;
+use netenf_proposals::render;
+use netenf_proposals::text::{Place, Subcommand};
+use netenf_store::Resource;
 
 use super::cluster_state::{into_index, request};
 use super::session::Session;
@@ -117,10 +117,15 @@ impl Recording {
                 learned.denials.iter().filter(is_unlisted).map(|denial| denial.count).sum();
             if unlisted > 0 {
                 let command = Subcommand::Flows.with(["--verdict", "denied"]).with(
-                    input.files.iter().flat_map(|file| ["--input-file".into(), file.to_string_lossy()]),
+                    input
+                        .files
+                        .iter()
+                        .flat_map(|file| ["--input-file".into(), file.to_string_lossy()]),
                 );
                 let command = command.line(&Place::default());
-                notes.push(format!("left out: denied flows without a port ({unlisted}); {command} lists them"));
+                notes.push(format!(
+                    "left out: denied flows without a port ({unlisted}); {command} lists them"
+                ));
             }
             let with_gaps = learned.proposals.iter().filter(|proposal| !proposal.gaps.is_empty());
             let objects: Vec<Resource> =

@@ -17,12 +17,12 @@ use crate::output;
 
 mod object_reference;
 
-use object_reference::ObjectReference;
+use object_reference::{ObjectReference, parse_namespace};
 
 /// The flags that select objects. Without names, all objects of the namespace are selected.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct Selection {
-    /// Workloads (KIND/NAME or NAMESPACE/KIND/NAME), or names of proposals and policies
+    /// Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies
     #[arg(value_name = "WORKLOAD")]
     pub(crate) names: Vec<String>,
     /// Select by the labels of the objects and of their pod selectors, such as app=web
@@ -60,7 +60,23 @@ impl Selection {
 
     /// Whether a name includes its namespace, which need not be the selected one.
     pub(crate) fn names_a_namespace(&self) -> bool {
-        self.names.iter().any(|name| name.matches('/').count() > 1)
+        self.names
+            .iter()
+            .any(|name| name.matches('/').count() > 1 || parse_namespace(name).is_some())
+    }
+
+    /// The name in `namespace/NAME`, for a verb that changes a namespace as a whole.
+    pub(crate) fn namespace(&self) -> Result<Option<&str>, CommandError> {
+        let Some(name) = self.names.iter().find_map(|name| parse_namespace(name)) else {
+            return Ok(None);
+        };
+        if self.names.len() > 1 || self.direction.is_some() {
+            return Err(CommandError::usage(format!(
+                "namespace/{name} stands for both directions of all its workloads"
+            ))
+            .with_hint("give it alone, without other names and without --direction"));
+        }
+        Ok(Some(name))
     }
 
     /// Whether the flags select an object.

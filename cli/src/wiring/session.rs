@@ -1,6 +1,7 @@
 //! The folder or the cluster while a command works on it.
 
 use std::cell::{OnceCell, RefCell};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
@@ -47,6 +48,8 @@ pub(crate) struct Session {
     reporter: Reporter,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
+    /// Whether the user may change the policies of each namespace that was asked about.
+    changeable: RefCell<BTreeMap<String, bool>>,
 }
 
 /// How the objects of a folder are read.

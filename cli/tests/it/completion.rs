@@ -58,7 +58,7 @@ fn completes_for_kubectl() {
     get	List proposals and policies
     diff	Show what promoting would allow, or what protecting would have denied
     review	Review proposals rule by rule, promote them and follow violations, in a terminal
-    allow	Add a rule for an uncovered item, a violation or a suggestion
+    allow	Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
     ignore	Set a proposal aside, so that it is only promoted by name
     relearn	Delete a proposal, so that it is learned again from new traffic
     promote	Turn proposals into policies that monitor or protect

@@ -49,6 +49,7 @@ mod learn;
 mod learning_reports;
 mod manual_edits;
 mod map;
+mod namespace;
 mod node_recording;
 mod output_formats;
 mod owners;

@@ -85,7 +85,9 @@ fn an_emptied_file_stops_the_preflight_and_not_allow() {
 
 #[rstest]
 #[case::cut_off("\n---\n{kind: Ingress, metadata: {name: front")]
-#[case::wrong_type("\n---\n{apiVersion: v1, kind: Service, metadata: {name: front}, spec: {ports: 80}}")]
+#[case::wrong_type(
+    "\n---\n{apiVersion: v1, kind: Service, metadata: {name: front}, spec: {ports: 80}}"
+)]
 fn an_object_that_cannot_be_read_fails_the_preflight(#[case] rest: &str) {
     let environment = Environment::with_testdata("agreement/control-allowed");
     environment

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use netenf_api::{Backend, Direction, Gap};
 use netenf_learn::wording::list_some;
-use netenf_learn::{ClusterLookup as _, GapKind, LogKind, Workload, without_cluster};
+use netenf_learn::{ClusterLookup as _, GapKind, LogKind, UNREPORTED, Workload, without_cluster};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::gap::is_ongoing;
@@ -67,6 +67,36 @@ pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
         }
     }
     found
+}
+
+/// A policy that learned nothing, with what the objects of its namespace know about the source.
+///
+/// Gaps and the start of learning are stored only where traffic was learned. Without them, an outage
+/// of the source would count as silence of the workload.
+pub fn with_gaps_of_namespace(object: &Resource, neighbors: &[&Resource]) -> Resource {
+    let (Some(policy), (None, _)) = (object.as_policy(), object.learned_period()) else {
+        return object.clone();
+    };
+    let mut policy = policy.clone();
+    let starts = neighbors.iter().filter_map(|other| other.learned_period().0);
+    let status = policy.status.get_or_insert_default();
+    status.learned_since = starts.min().or(policy.metadata.creation_timestamp.as_ref()).cloned();
+    for gap in neighbors.iter().flat_map(|other| other.gaps()) {
+        let gap = match GapKind::of(&gap.reason) {
+            GapKind::Unreported => continue,
+            // A log has no lines of the pods that it cannot see, so their silence shows nothing.
+            GapKind::Incomplete(_) if object.listed_violations().next().is_none() => {
+                Gap { reason: UNREPORTED.to_owned(), ..gap.clone() }
+            }
+            GapKind::Incomplete(_) | GapKind::Interrupted | GapKind::Silent | GapKind::Reported => {
+                gap.clone()
+            }
+        };
+        if !status.gaps.contains(&gap) {
+            status.gaps.push(gap);
+        }
+    }
+    policy.into()
 }
 
 /// A line about what is not watched of these objects; `None` if nothing is known to be missing.

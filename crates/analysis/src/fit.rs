@@ -96,7 +96,8 @@ pub(crate) fn lacks_namespace(index: &Index, name: &str) -> bool {
     index.has_namespace("kube-system") && !index.has_namespace(name) && !index.has_objects_in(name)
 }
 
-pub(crate) fn workload_of(peer: &PeerRef) -> Option<Workload> {
+/// The workload that a peer names; `None` for other peers.
+pub fn workload_of(peer: &PeerRef) -> Option<Workload> {
     Some(Workload::new(peer.namespace.as_deref()?, peer.kind.as_deref()?, peer.name.as_deref()?))
 }
 

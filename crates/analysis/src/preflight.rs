@@ -20,6 +20,7 @@ mod dns;
 mod expected;
 mod extended;
 mod missing_rule;
+mod named_peer;
 mod open;
 mod outlook;
 mod recorded_workloads;
@@ -34,16 +35,17 @@ mod workload;
 
 pub use crate::coverage::RecordedTime;
 pub use crate::unchecked::Certainty;
-pub use blind_spots::{LiveSource, check_unread, find_blind_spots};
+pub use blind_spots::{LiveSource, check_unread, find_blind_spots, merge_restart_hints};
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::{DeclaredConnection, Host, control_plane_calls};
+pub use expected::{DeclaredConnection, Host, control_plane_calls, end_name};
+pub use named_peer::peer_of_pattern;
 pub use outlook::Outlook;
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
 use traffic::{connection, traffic, uncovered};
-pub use traffic::{find_accepted, find_uncovered};
+pub use traffic::{find_accepted, find_uncovered, is_listed_peer};
 use window::{quiet, window};
 
 /// The result of one check.

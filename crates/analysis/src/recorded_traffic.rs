@@ -17,6 +17,8 @@ use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
 
+pub use evidence::subject;
+
 /// Recorded connections, and the objects that they are evaluated with.
 #[derive(Debug)]
 pub struct RecordedTraffic {

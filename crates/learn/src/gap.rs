@@ -28,7 +28,8 @@ const INCOMPLETE: &str = "Incomplete: ";
 
 const SILENT: &str = "Silent: only other nodes report the connections of its pods";
 
-const UNREPORTED: &str = "Unreported: the log has only the lines of its peers";
+/// The reason of the gap of a workload and direction that a log has no line of.
+pub const UNREPORTED: &str = "Unreported: the log has only the lines of its peers";
 
 /// What a gap is about. Objects store it as the first word of the gap's reason.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

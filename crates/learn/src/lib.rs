@@ -64,7 +64,7 @@ pub use config::{
     BackendKind, Capabilities, Compat, Config, ExternalPeers, Limits, PeerKind, PeerScope, Scope,
     Subjects,
 };
-pub use gap::{GapKind, INTERRUPTED, join_outages, without_cluster};
+pub use gap::{GapKind, INTERRUPTED, UNREPORTED, join_outages, without_cluster};
 pub use identity::{DeletedWorkload, Identity, SelectorOrigin, Workload, WorkloadSelector};
 pub use learner::{DeletedTraffic, Learner, Sizes, Snapshot};
 pub use mesh::{AMBIENT_TUNNEL_NOTE, AMBIENT_TUNNEL_PORT};

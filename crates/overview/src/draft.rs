@@ -6,8 +6,8 @@ use netenf_analysis::reachability::{self, ReachabilityChange, ReachabilitySnapsh
 use netenf_analysis::unchecked::{UncheckedKind, UnroutableCall};
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_proposals::text::Subcommand;
 use netenf_policy::{Endpoint, PolicyObject};
+use netenf_proposals::text::Subcommand;
 
 use crate::command::command;
 use crate::input::Input;

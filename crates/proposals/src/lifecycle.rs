@@ -65,7 +65,7 @@ pub use history::{NewRevision, Revision, Verb, reopen, rollback};
 pub use hop_rule::add_hop_rule;
 pub use identifier::{MIN_ID_PREFIX, is_id_match};
 pub use node_port::ServerBehindPort;
-pub use portable::{Mapping, bind_to_cluster, make_relative};
+pub use portable::{Mapping, bind_to_cluster, is_for_dns, make_relative};
 pub use promote::{DenyAll, is_leftover, promote, set_mode};
 pub use prune::{prune, restore_pruned};
 pub use refusal::{Refusal, RefusalReason};

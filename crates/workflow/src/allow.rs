@@ -6,6 +6,7 @@ use netenf_analysis::recorded_traffic;
 use netenf_api::{Direction, PeerRef, Provenance};
 use netenf_learn::PeerKind;
 use netenf_learn::PeerType;
+use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
@@ -24,6 +25,8 @@ use crate::plan::Plan;
 use crate::store_view::StoreView;
 
 mod other_end;
+
+pub(crate) use other_end::is_for;
 
 /// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
 const NOT_EXTERNAL: [&str; 9] = [
@@ -81,30 +84,7 @@ pub fn allow<S: StoreView>(
             plan.add_result(object.key(), format!("allows {known}"));
             continue;
         }
-        let mut allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
-            .map_err(|refusal| with_next_step(refusal, object, id, by))?;
-        if let Some(lines) = hops::complete(store, object, &mut allowed.object)? {
-            // These guess what the routes show.
-            allowed.warnings.retain(|warning| {
-                !matches!(warning, lifecycle::Warning::Tunnel | lifecycle::Warning::LinkerdProxy)
-            });
-            plan.warnings.extend(
-                lines.iter().map(|line| Level::Info.message(format!("{} {line}", allowed.id))),
-            );
-        }
-        let chosen = object.violations().iter().filter(|violation| violation.id == allowed.id);
-        if let Some(denial) = describe_unexpected_denials(chosen)
-            && object.has_same_spec(&allowed.object)
-        {
-            let message = format!("the same rule again would not help, because {denial}");
-            return Err(RequestError::new(message, unexpected_denial_hint()).into());
-        }
-        for warning in &allowed.warnings {
-            if *warning == lifecycle::Warning::Node && is_matched_by_address(store, object, id)? {
-                continue;
-            }
-            plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
-        }
+        let allowed = allow_entry(store, || store.cluster_objects(), object, id, by, &mut plan)?;
         if !allowed.cleared.is_empty() {
             let text = format!("{} also covers {}", allowed.id, allowed.cleared.join(", "));
             plan.warnings.push(Level::Info.message(text));
@@ -134,9 +114,44 @@ pub fn allow<S: StoreView>(
     Ok(plan)
 }
 
+/// Adds the rules for one entry of `object` and for its hops, and the warnings about them.
+pub(crate) fn allow_entry<'a, S: StoreView>(
+    store: &S,
+    read_index: impl FnOnce() -> Result<Option<&'a Index>, S::Error>,
+    object: &Resource,
+    id: &str,
+    by: AllowBy<'_>,
+    plan: &mut Plan,
+) -> Result<lifecycle::Allowed, S::Error> {
+    let mut allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
+        .map_err(|refusal| with_next_step(refusal, object, id, by))?;
+    if let Some(lines) = hops::complete(read_index, object, &mut allowed.object)? {
+        // These guess what the routes show.
+        allowed.warnings.retain(|warning| {
+            !matches!(warning, lifecycle::Warning::Tunnel | lifecycle::Warning::LinkerdProxy)
+        });
+        plan.warnings
+            .extend(lines.iter().map(|line| Level::Info.message(format!("{} {line}", allowed.id))));
+    }
+    let chosen = object.violations().iter().filter(|violation| violation.id == allowed.id);
+    if let Some(denial) = describe_unexpected_denials(chosen)
+        && object.has_same_spec(&allowed.object)
+    {
+        let message = format!("the same rule again would not help, because {denial}");
+        return Err(RequestError::new(message, unexpected_denial_hint()).into());
+    }
+    for warning in &allowed.warnings {
+        if *warning == lifecycle::Warning::Node && is_matched_by_address(store, object, id)? {
+            continue;
+        }
+        plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
+    }
+    Ok(allowed)
+}
+
 /// Refuses new extended rules for a policy in protect mode that its enforcer would not enforce: no
 /// preflight follows, and the traffic would stay denied. For other objects it returns a warning.
-fn check_enforceable<S: StoreView>(
+pub(crate) fn check_enforceable<S: StoreView>(
     store: &S,
     before: &Resource,
     after: &Resource,

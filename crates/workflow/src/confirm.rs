@@ -1,13 +1,19 @@
 //! Keeps protect mode that has a time limit.
 
 use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_learn::wording::list_some;
+use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Resource, Stored, Verb};
 use netenf_proposals::text::{Subcommand, describe_unexpected_denials, unexpected_denial_hint};
 
-use crate::message::{Level, RequestError};
+use crate::call::Calls;
+use crate::message::{Level, RequestError, UserMessage};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
+
+/// The most blocked connections that a warning names.
+const MAX_BLOCKED: usize = 10;
 
 /// Removes the time limits of the `selected` policies. Fails if none of them protects, or if one that
 /// is not confirmed has unexpected denials.
@@ -15,7 +21,9 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
     let objects = selected.iter().map(|stored| &stored.object);
     let unconfirmed = objects
         .filter(|object| object.mode() == Some(Mode::Monitor) || lifecycle::has_time_limit(object));
-    if let Some(denials) = describe_unexpected_denials(unconfirmed.flat_map(Resource::violations)) {
+    if let Some(denials) =
+        describe_unexpected_denials(unconfirmed.clone().flat_map(Resource::violations))
+    {
         return Err(RequestError::new(
             format!("nothing is confirmed, because {denials}"),
             unexpected_denial_hint(),
@@ -33,6 +41,8 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
         ));
     }
     let mut plan = Plan::default();
+    plan.warnings
+        .extend(warn_of_blocked(unconfirmed.filter(|object| lifecycle::has_time_limit(object))));
     for stored in selected {
         let key = stored.object.key();
         let note = |state| Level::Info.message(format!("{key} {state}"));
@@ -64,4 +74,15 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
         ));
     }
     Ok(plan)
+}
+
+/// Names the connections that the trial of `policies` has blocked, and that nobody has decided.
+fn warn_of_blocked<'a>(policies: impl Iterator<Item = &'a Resource>) -> Option<UserMessage> {
+    let mut blocked = Calls::listed(policies, &Index::default()).undecided(|_| true);
+    blocked.retain(crate::call::Connection::was_blocked);
+    blocked.first()?;
+    let names = blocked.iter().map(|connection| format!("{connection} [{}]", connection.id));
+    let text = format!("the trial has blocked {}", list_some(names, MAX_BLOCKED));
+    let hint = advice!["if one is needed, run ", Subcommand::Allow.with(["ID"])];
+    Some(Level::Warning.message(text).with_hint(hint))
 }

@@ -15,7 +15,9 @@ pub fn decide<S: StoreView>(
 ) -> Result<Plan, S::Error> {
     let mut plan = Plan::default();
     for (stored, mut object, summary) in reviewed {
-        for line in hops::complete(store, &stored.object, &mut object)?.unwrap_or_default() {
+        for line in hops::complete(|| store.cluster_objects(), &stored.object, &mut object)?
+            .unwrap_or_default()
+        {
             plan.warnings.push(Level::Info.message(format!("{} {line}", object.key())));
         }
         plan.add_result(object.key(), "reviewed");

@@ -1,23 +1,22 @@
 //! Completes new rules with what the network needs on their routes.
 
 use netenf_analysis::connection::{HopEnd, NeededRule, Via};
+use netenf_analysis::fit::workload_of;
+use netenf_analysis::recorded_traffic::subject;
 use netenf_api::{Backend, Direction, PeerRef, Provenance, RuleEvidence};
-use netenf_learn::Workload;
 use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, Selector};
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{self, Resource};
 use netenf_proposals::{render, text};
 
-use crate::store_view::StoreView;
-
 /// Adds the missing rules for the routes of the rules that `before` lacks, and returns a line about
 /// each. `None` if no route is known.
-pub(crate) fn complete<S: StoreView>(
-    store: &S,
+pub(crate) fn complete<'a, Error>(
+    read_index: impl FnOnce() -> Result<Option<&'a Index>, Error>,
     before: &Resource,
     object: &mut Resource,
-) -> Result<Option<Vec<String>>, S::Error> {
+) -> Result<Option<Vec<String>>, Error> {
     let new = object.evidence().iter().filter(|rule| {
         let may_have_hops =
             rule.selector.is_some() || object.direction() == Some(Direction::Ingress);
@@ -27,7 +26,7 @@ pub(crate) fn complete<S: StoreView>(
     if new.is_empty() || object.backend() != Backend::Kubernetes {
         return Ok(None);
     }
-    let Some(index) = store.cluster_objects()? else { return Ok(None) };
+    let Some(index) = read_index()? else { return Ok(None) };
     let mut lines = None;
     for allowed in &new {
         for needed in needed_rules(index, object, allowed).unwrap_or_default() {
@@ -52,12 +51,7 @@ fn needed_rules(
     object: &Resource,
     allowed: &RuleEvidence,
 ) -> Option<Vec<NeededRule>> {
-    let target = object.target_ref()?;
-    let own = index.endpoints_of(&Workload::new(
-        object.key().namespace,
-        target.workload_kind(),
-        &*target.name,
-    ))?;
+    let own = index.endpoints_of(&workload_of(&subject(object))?)?;
     let peers = endpoints(index, &allowed.peer)?;
     let direction = render::learned_direction(object.direction()?);
     let (clients, servers) = direction.subject_and_peer(&own[..], &peers[..]);
@@ -71,9 +65,7 @@ fn needed_rules(
 fn endpoints(index: &Index, peer: &PeerRef) -> Option<Vec<Endpoint>> {
     let blocks = address_blocks(peer);
     if blocks.is_empty() {
-        let workload =
-            Workload::new(peer.namespace.as_deref()?, peer.kind.as_deref()?, peer.name.as_deref()?);
-        return index.endpoints_of(&workload);
+        return index.endpoints_of(&workload_of(peer)?);
     }
     // A rule for all outside addresses excepts those of the nodes.
     let is_allowed =

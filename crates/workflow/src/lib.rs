@@ -11,7 +11,9 @@
 
 mod acknowledge;
 mod allow;
+mod call;
 mod confirm;
+mod connection;
 mod decide;
 mod default_deny;
 mod demote;
@@ -20,6 +22,7 @@ mod identifier;
 mod ignore;
 mod learning;
 mod message;
+mod namespace;
 mod plan;
 mod preflight_report;
 mod promote;
@@ -31,12 +34,15 @@ mod suspend;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
+pub use call::{Connection, Opening};
 pub use confirm::confirm;
+pub use connection::{ConnectionRef, allow_connections, block_connections};
 pub use decide::decide;
 pub use demote::{demote, isolation_warnings};
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
+pub use namespace::{NamespacePlan, confirm_namespace, monitor_namespace, protect_namespace};
 pub use plan::{ObjectResult, Plan};
 pub use preflight_report::preflight_warnings;
 pub use promote::{PromoteRequest, promote};

@@ -58,11 +58,11 @@ pub struct PromoteRequest {
 }
 
 /// The policy that an object becomes, and its preflight.
-struct Promotion<'a> {
-    stored: &'a Stored,
+pub(crate) struct Promotion<'a> {
+    pub(crate) stored: &'a Stored,
     /// The stored object, with the uncovered items that the user accepted.
-    object: Resource,
-    policy: Resource,
+    pub(crate) object: Resource,
+    pub(crate) policy: Resource,
     checks: Vec<Check>,
 }
 
@@ -128,7 +128,7 @@ pub fn promote<S: StoreView>(
 
 impl PromoteRequest {
     /// Fails if an accepted ID is not among the uncovered items.
-    fn check_ids(&self, selected: &[&Stored]) -> Result<(), RequestError> {
+    pub(crate) fn check_ids(&self, selected: &[&Stored]) -> Result<(), RequestError> {
         let exists = |id: &str| {
             id == "all" || selected.iter().any(|stored| has_uncovered(&stored.object, id))
         };
@@ -168,7 +168,7 @@ impl PromoteRequest {
     }
 
     /// Builds the policy. Its preflight has only the check for rules yet.
-    fn promotion<'a>(
+    pub(crate) fn promotion<'a>(
         &self,
         store: &impl StoreView,
         stored: &'a Stored,
@@ -300,8 +300,13 @@ impl PromoteRequest {
             let mut found = preflight::run_checks(&input, &self.requirements);
             found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
             found.extend(cluster.run(object));
-            found.extend(preflight::find_blind_spots(index, object, &coverage, traffic.source.as_ref()));
-found.extend(preflight::check_unread(&traffic.unread));
+            found.extend(preflight::find_blind_spots(
+                index,
+                object,
+                &coverage,
+                traffic.source.as_ref(),
+            ));
+            found.extend(preflight::check_unread(&traffic.unread));
             found.extend(outlook.checks(object, &denied));
             // These say whether it is time to begin.
             found.retain(|check| {

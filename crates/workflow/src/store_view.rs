@@ -65,6 +65,11 @@ pub trait StoreView {
         Ok(false)
     }
 
+    /// Whether the user may read and change the policies of a namespace.
+    fn may_change(&self, _namespace: &str) -> bool {
+        true
+    }
+
     /// The object with this key.
     fn find(&self, key: &ResourceKey) -> Option<&Stored> {
         Stored::find(self.objects(), key)

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
 use netenf_learn::{Learner, PeerType, Subjects, Workload};
-use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 
 use super::{Args, SubjectsName};
 use crate::output::{self, escaped, report};
@@ -92,11 +92,11 @@ pub(super) fn report_missing_names(count: usize, support: Option<ExtendedSupport
     let how = match support.filter(|_| count > 0) {
         Some(ExtendedSupport::Cilium) => {
             let command = Subcommand::Export.with(["--dns-proxy"]);
-advice!["Hubble reports names after ", command, " | kubectl apply -f -"]
+            advice!["Hubble reports names after ", command, " | kubectl apply -f -"]
         }
         Some(ExtendedSupport::NodeAgent) => {
             let command = Subcommand::Install.with(["--set", "nodeAgent.dnsNames=true"]);
-advice!["node agents report names after ", command]
+            advice!["node agents report names after ", command]
         }
         Some(ExtendedSupport::Unsupported | ExtendedSupport::Gke | ExtendedSupport::Eks) | None => {
             return;

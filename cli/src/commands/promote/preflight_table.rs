@@ -16,9 +16,7 @@ pub(super) fn print_preflight(
     format: Option<JsonFormat>,
 ) -> Result<(), CommandError> {
     if format == Some(JsonFormat::Json) {
-        let items: Vec<Value> =
-            plan.checks.iter().map(|(key, checks)| object_json(key, checks, mode)).collect();
-        return print(&output::json(&json!({ "items": items }))?);
+        return print(&output::json(&json!({ "items": items_json(plan, mode) }))?);
     }
     let names = || plan.checks.iter().map(|(key, _)| escaped(&key.name));
     let all = plan.checks.iter().flat_map(|(_, checks)| checks);
@@ -35,6 +33,11 @@ pub(super) fn print_preflight(
         }
     }
     print(&text)
+}
+
+/// The checks of each policy.
+pub(super) fn items_json(plan: &Plan, mode: Mode) -> Vec<Value> {
+    plan.checks.iter().map(|(key, checks)| object_json(key, checks, mode)).collect()
 }
 
 fn object_json(key: &ResourceKey, checks: &[Check], mode: Mode) -> Value {

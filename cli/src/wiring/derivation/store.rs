@@ -8,8 +8,8 @@ use netenf_api::Backend;
 use netenf_derive::backend::{self, proposal};
 use netenf_derive::{Derivation, Language, Policy, Scope};
 use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
 use netenf_proposals::merge::declared::{Declared, merge_policy, merge_proposal};
+use netenf_proposals::text::Subcommand;
 use netenf_store::{Change, PlainFolder, Resource, ResourceKey, Verb};
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
@@ -83,7 +83,9 @@ pub(crate) fn report_left_out(derivation: &Derivation<'_>, policies: &[Policy<'_
     if count > 0 && derivation.options.scope == Scope::Workload {
         let objects = pluralize(count, "object");
         output::report_advice(advice![
-            format!("note: left out {objects} for default-deny and the pods of operators, which cannot be monitored; "),
+            format!(
+                "note: left out {objects} for default-deny and the pods of operators, which cannot be monitored; "
+            ),
             Subcommand::Apply,
             " writes them"
         ]);

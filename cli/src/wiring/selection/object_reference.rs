@@ -21,6 +21,8 @@ pub(super) struct ObjectReference {
 enum Target {
     /// The proposals and policies of a workload.
     Workload(TargetRef),
+    /// All proposals and policies.
+    All,
     /// An object by its name, and by its type if one is given.
     Object(Option<ResourceKind>, String),
 }
@@ -28,13 +30,16 @@ enum Target {
 // === impl ObjectReference ===
 
 impl ObjectReference {
-    /// Parses `NAME`, `[NAMESPACE/]TYPE/NAME` or `[NAMESPACE/]KIND/NAME`. TYPE is a type of netenf,
+    /// Parses `NAME`, `namespace/NAME`, `[NAMESPACE/]TYPE/NAME` or `[NAMESPACE/]KIND/NAME`. TYPE is a type of netenf,
     /// and KIND that of a workload.
     fn parse(text: &str, namespace: Option<&str>) -> Result<Self, CommandError> {
         let object = |namespace: Option<&str>, kind, name: &str| Self {
             namespace: namespace.map(str::to_owned),
             target: Target::Object(kind, name.to_owned()),
         };
+        if let Some(name) = parse_namespace(text) {
+            return Ok(Self { namespace: Some(name.to_owned()), target: Target::All });
+        }
         let parts: Vec<&str> = text.split('/').collect();
         match parts.as_slice() {
             [name] => return Ok(object(namespace, None, name)),
@@ -88,11 +93,19 @@ impl ObjectReference {
         is_in_namespace
             && match &self.target {
                 Target::Workload(workload) => stored.object.target_ref() == Some(workload),
+                Target::All => true,
                 Target::Object(kind, name) => {
                     kind.is_none_or(|kind| kind == key.kind) && *name == key.name
                 }
             }
     }
+}
+
+/// The name in `namespace/NAME`.
+pub(super) fn parse_namespace(text: &str) -> Option<&str> {
+    let (kind, name) = text.split_once('/')?;
+    let is_name = !name.is_empty() && !name.contains('/');
+    (is_name && ["namespace", "namespaces", "ns"].contains(&kind)).then_some(name)
 }
 
 /// Parses a type of netenf as `kubectl` writes it: short, singular or plural, with or without the

@@ -1,7 +1,9 @@
 //! Waits until the agent has acted on the changes of a command, and reports what it answers.
 
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use netenf_api::metadata::{REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
@@ -33,12 +35,39 @@ impl Session {
         global: &GlobalArgs,
         exit: Exit,
     ) -> Result<Exit, CommandError> {
+        self.await_answers(global, exit, |object| report_state(object, &self.reporter))
+    }
+
+    /// Like [`Self::await_agent`], and reports each problem once instead of each object. Also returns
+    /// the first time at which a trial ends.
+    pub(crate) fn await_agent_quietly(
+        &self,
+        global: &GlobalArgs,
+        exit: Exit,
+    ) -> Result<(Exit, Option<String>), CommandError> {
+        let (mut problems, mut ends) = (BTreeSet::new(), BTreeSet::new());
+        let exit = self.await_answers(global, exit, |object| {
+            let problem = enforcement(object).filter(|condition| condition.status != "True");
+            problems.extend(problem.map(|condition| condition.message.clone()));
+            ends.extend(object.annotation(REVERT_AT_ANNOTATION).map(str::to_owned));
+        })?;
+        self.reporter.send(problems.into_iter().map(|text| Level::Warning.message(text)));
+        Ok((exit, ends.pop_first()))
+    }
+
+    /// Passes each object that has its effect to `report`.
+    fn await_answers(
+        &self,
+        global: &GlobalArgs,
+        exit: Exit,
+        mut report: impl FnMut(&Resource),
+    ) -> Result<Exit, CommandError> {
         let timeout = global.timeout_or(DEFAULT_TIMEOUT);
         let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
         for key in self.written.take() {
             let answer = await_answer(store, &key, timeout, &self.reporter);
-            match answer.and_then(|object| report_answer(&object, &self.reporter)) {
+            match answer.and_then(|object| check_answer(&object).map(|()| report(&object))) {
                 Err(error) if error.exit() == Exit::Negative => {
                     self.reporter.send([UserMessage::from(&error)]);
                     exit = Exit::Negative;
@@ -120,7 +149,7 @@ fn is_still_enforced(object: &Resource) -> bool {
     object.mode_in_force() == Some(Mode::Monitor) && enforced.is_some_and(|it| it.status != "False")
 }
 
-fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandError> {
+fn check_answer(object: &Resource) -> Result<(), CommandError> {
     let key = object.key();
     if let Some(ready) =
         object.condition(ConditionType::Ready.as_str()).filter(|it| it.status == "False")
@@ -134,8 +163,18 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
         return Err(CommandError::negative(text)
             .with_hint(advice!["check the node agents with ", Subcommand::Status]));
     }
-    if let Some(enforced) = enforced.filter(|it| it.reason != ConditionReason::Monitoring.as_str())
-    {
+    Ok(())
+}
+
+/// The condition `Enforced` of a policy that does not only monitor.
+fn enforcement(object: &Resource) -> Option<&Condition> {
+    let enforced = object.condition(ConditionType::Enforced.as_str());
+    enforced.filter(|condition| condition.reason != ConditionReason::Monitoring.as_str())
+}
+
+fn report_state(object: &Resource, reporter: &Reporter) {
+    let key = object.key();
+    if let Some(enforced) = enforcement(object) {
         let level = if enforced.status == "True" { Level::Info } else { Level::Warning };
         reporter.send([level.message(format!("{key}: {}", enforced.message))]);
     }
@@ -147,5 +186,4 @@ fn report_answer(object: &Resource, reporter: &Reporter) -> Result<(), CommandEr
         let text = advice![format!("it {effect} at {time} unless you run "), command];
         reporter.send([Level::Info.message(text)]);
     }
-    Ok(())
 }

@@ -1,5 +1,6 @@
 //! Lets verbs read the store, and shows and writes their plans.
 
+use std::collections::BTreeMap;
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -31,6 +32,44 @@ impl Session {
         let exit = self.write_plan(&mut plan)?;
         let lines = plan.results.iter().map(|result| self.result_line(global, result) + "\n");
         print(&lines.collect::<String>())?;
+        self.reporter.send(plan.follow_ups);
+        Ok(exit)
+    }
+
+    /// Shows and writes a plan, and waits for the agent. That of a whole `namespace` is summed up.
+    pub(crate) fn execute_and_await(
+        &self,
+        global: &GlobalArgs,
+        namespace: Option<&str>,
+        plan: Plan,
+    ) -> Result<Exit, CommandError> {
+        let Some(namespace) = namespace else {
+            return self.await_agent(global, self.execute(global, plan)?);
+        };
+        Ok(self.await_agent_quietly(global, self.execute_for_namespace(namespace, plan)?)?.0)
+    }
+
+    /// Writes a plan, and prints a line for each kind of change instead of one for each object.
+    pub(crate) fn execute_for_namespace(
+        &self,
+        namespace: &str,
+        mut plan: Plan,
+    ) -> Result<Exit, CommandError> {
+        // Those of this level are about single objects.
+        for messages in [&mut plan.notes, &mut plan.follow_ups] {
+            messages.retain(|message| message.level != Level::Info);
+        }
+        let exit = self.write_plan(&mut plan)?;
+        let mut counts = BTreeMap::<&str, usize>::new();
+        for result in &plan.results {
+            *counts.entry(&result.text).or_default() += 1;
+        }
+        let (name, dry) =
+            (output::escaped_line(namespace), DryRunArgs { mode: self.dry_run }.suffix());
+        for (text, count) in counts {
+            let policies = if count == 1 { "policy" } else { "policies" };
+            print(&format!("namespace/{name}: {count} {policies} {text}{dry}\n"))?;
+        }
         self.reporter.send(plan.follow_ups);
         Ok(exit)
     }
@@ -179,6 +218,16 @@ impl StoreView for Session {
                 .and_then(|store| store.connection().flow_source(None))
                 .is_some_and(|source| source.provider == "cilium"),
         })
+    }
+
+    fn may_change(&self, namespace: &str) -> bool {
+        let Some(store) = self.cluster() else { return true };
+        let ask = || {
+            let policies = format!("workloadnetworkpolicies.{}", netenf_api::GROUP);
+            // If the server does not answer, the write shows it.
+            store.connection().can("update", &policies, Some(namespace)).unwrap_or(true)
+        };
+        *self.changeable.borrow_mut().entry(namespace.to_owned()).or_insert_with(ask)
     }
 
     fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {

@@ -121,6 +121,17 @@ impl Session {
         state: &StateArgs,
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
+        let traffic = self.expected_traffic(state, global)?;
+        warn_unseen_denials(global);
+        Ok(traffic)
+    }
+
+    /// The recorded and the declared traffic.
+    pub(crate) fn expected_traffic(
+        &self,
+        state: &StateArgs,
+        global: &GlobalArgs,
+    ) -> Result<RecordedTraffic, CommandError> {
         let cluster = self.cluster().map(ClusterStore::connection);
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
@@ -133,7 +144,8 @@ impl Session {
             .unwrap_or_default();
         let unread = objects.unreadable();
         let index = into_index(objects, &self.reporter);
-        let mut traffic = RecordedTraffic { declared, unchecked, unread, ..self.traffic_with(index)? };
+        let mut traffic =
+            RecordedTraffic { declared, unchecked, unread, ..self.traffic_with(index)? };
         if let Some(cluster) = cluster {
             match cluster.flow_source(None) {
                 Some(source) => traffic.set_source(&source, cluster.server_time()),
@@ -142,7 +154,6 @@ impl Session {
                 )]),
             }
         }
-        warn_unseen_denials(global);
         Ok(traffic)
     }
 }

@@ -1,5 +1,6 @@
 //! Checks for what the source of flows cannot have seen.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ipnet::IpNet;
@@ -61,7 +62,8 @@ pub fn find_blind_spots(
 /// Fails for objects that could not be read: they may declare connections, or deny them.
 pub fn check_unread(unread: &[String]) -> Option<Check> {
     let check = warning(CheckName::Unseen, "objects that could not be read", unread.to_vec())?;
-    let hint = Advice::from("correct them or save them again").or_accept(CheckName::Unseen.as_str());
+    let hint =
+        Advice::from("correct them or save them again").or_accept(CheckName::Unseen.as_str());
     Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
 }
 
@@ -123,21 +125,48 @@ fn old_lookups(index: &Index, object: &Resource) -> Option<Check> {
 fn restart(workload: &Workload, message: &str, pods: &[Arc<str>]) -> Option<Check> {
     let check =
         warning(CheckName::Restart, message, pods.iter().map(ToString::to_string).collect())?;
-    let hint = format!(
-        "{} in monitor mode and look for violations, or accept with --accept restart",
-        restart_step(workload)
-    );
-    Some(Check { hint: Some(hint.into()), ..check })
+    Some(Check { hint: Some(restart_hint(std::slice::from_ref(workload))), ..check })
 }
 
-fn restart_step(Workload { namespace, kind, name }: &Workload) -> String {
-    match &**kind {
-        "Deployment" | "StatefulSet" | "DaemonSet" => {
-            format!("run kubectl rollout restart {}/{name} -n {namespace}", kind.to_lowercase())
+/// Gives the checks of the `objects` of one namespace the same hint, which restarts all their workloads.
+pub fn merge_restart_hints<'a>(objects: impl Iterator<Item = (&'a Resource, &'a mut Vec<Check>)>) {
+    let (mut workloads, mut found) = (BTreeSet::new(), Vec::new());
+    for (object, checks) in objects {
+        let Some(workload) = target(object).filter(has_rollout) else { continue };
+        for check in checks
+            .iter_mut()
+            .filter(|check| (check.name, check.result) == (CheckName::Restart, CheckResult::Fail))
+        {
+            workloads.insert(workload.clone());
+            found.push(check);
         }
-        // No command is safe for the pods of each operator.
-        _ => "replace them one at a time".to_owned(),
     }
+    let hint = restart_hint(&Vec::from_iter(workloads));
+    for check in found {
+        check.hint = Some(hint.clone());
+    }
+}
+
+/// No command is safe for the pods of each operator.
+fn has_rollout(workload: &Workload) -> bool {
+    matches!(&*workload.kind, "Deployment" | "StatefulSet" | "DaemonSet")
+}
+
+fn restart_hint(workloads: &[Workload]) -> Advice {
+    let step = match workloads.first().filter(|first| has_rollout(first)) {
+        Some(Workload { namespace, .. }) => {
+            let names = workloads
+                .iter()
+                .map(|Workload { kind, name, .. }| format!("{}/{name}", kind.to_lowercase()));
+            format!(
+                "run kubectl rollout restart {} -n {namespace}",
+                names.collect::<Vec<_>>().join(" ")
+            )
+        }
+        None => "replace them one at a time".to_owned(),
+    };
+    format!("{step} in monitor mode and look for violations, or accept with --accept restart")
+        .into()
 }
 
 /// The rules that a person wrote for Calico's `pub` and `pvt`. The monitor takes them to be right.

@@ -3,9 +3,7 @@
 //! A recording shows the pods and addresses of its own time. Since then pods may have got other
 //! labels, Services other endpoints, and the API server other addresses.
 
-use std::collections::BTreeSet;
-
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::{Direction, PeerRef, RuleEvidence};
 use netenf_learn::proposal::ObservedEdge;
@@ -14,9 +12,11 @@ use netenf_objects::Index;
 use netenf_objects::index::Server;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, Policy, Protocol, Transport};
+use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
 use netenf_proposals::{render, text};
 
+use super::named_peer::peer_of_pattern;
 use super::selectors::target;
 use crate::endpoint::{EndpointPattern, endpoint_name};
 use crate::evaluator::connection::Via;
@@ -80,6 +80,8 @@ pub(super) struct Party {
     pub(super) endpoints: Vec<Endpoint>,
     /// Whether it is unknown which of the endpoints is meant, so that one allowed is enough.
     pub(super) is_any: bool,
+    /// What the objects call it, if they declare the connection.
+    pattern: Option<EndpointPattern>,
 }
 
 /// Why a connection is expected.
@@ -248,7 +250,13 @@ fn by_workload(servers: Vec<Server>) -> impl Iterator<Item = (Party, u16)> {
     let mut parties: BTreeMap<(String, u16), Party> = BTreeMap::new();
     for Server { workload, endpoint, port } in servers {
         let name = workload.as_ref().map_or_else(|| endpoint_name(&endpoint), qualified_name);
-        let party = || Party { name: name.clone(), workload, endpoints: Vec::new(), is_any: false };
+        let party = || Party {
+            name: name.clone(),
+            workload,
+            endpoints: Vec::new(),
+            is_any: false,
+            pattern: None,
+        };
         parties.entry((name.clone(), port)).or_insert_with(party).endpoints.push(endpoint);
     }
     parties.into_iter().map(|((_, port), party)| (party, port))
@@ -277,12 +285,10 @@ pub(super) fn declared(
 ) -> Option<ExpectedConnection> {
     let client = Party::of_pattern(index, &declared.client, outside)?;
     let server = Party::of_pattern(index, &declared.server, outside)?;
-    let api_server = index.api_server().filter(|_| server.name == API_SERVER);
-    let (protocol, port) = declared.transport;
     Some(ExpectedConnection {
-        client,
-        server,
-        transport: (protocol, api_server.map_or(port, |target| target.port)),
+        client: Party { pattern: Some(declared.client.clone()), ..client },
+        server: Party { pattern: Some(declared.server.clone()), ..server },
+        transport: declared.transport_in(index),
         cause: Cause::Declared(declared.place.clone(), declared.host.clone()),
         recorded: None,
     })
@@ -324,11 +330,34 @@ pub(super) fn forwarded(index: &Index, policy: &Policy) -> Vec<ExpectedConnectio
     found
 }
 
+/// The name of a peer as an end of a connection. `direction` is that of the policy at the other end.
+pub fn end_name(peer: &PeerRef, direction: Direction) -> String {
+    // A node port hides its clients.
+    if PeerType::from(&peer.kind) == PeerType::NodePort && direction == Direction::Ingress {
+        EndpointPattern::World.to_string()
+    } else {
+        peer_name(peer)
+    }
+}
+
 fn peer_name(peer: &PeerRef) -> String {
     if PeerType::from(&peer.kind) == PeerType::ApiServer {
         API_SERVER.to_owned()
     } else {
         text::peer(peer)
+    }
+}
+
+// === impl DeclaredConnection ===
+
+impl DeclaredConnection {
+    /// Its protocol and port. That of the API server is taken from the cluster's objects.
+    pub fn transport_in(&self, index: &Index) -> (Protocol, u16) {
+        let (protocol, port) = self.transport;
+        match (&self.server, index.api_server()) {
+            (EndpointPattern::ApiServer, Some(server)) => (protocol, server.port),
+            (_, _) => (protocol, port),
+        }
     }
 }
 
@@ -357,6 +386,28 @@ impl Host {
 impl ExpectedConnection {
     pub(super) fn key(&self) -> ConnectionKey {
         (self.client.name.clone(), self.server.name.clone(), self.transport)
+    }
+
+    /// Whether a person has decided in `object` that it stays blocked.
+    pub(super) fn is_blocked_on_purpose(&self, index: &Index, object: &Resource) -> bool {
+        let Some(direction) = object.direction() else { return false };
+        let (_, other) =
+            render::learned_direction(direction).subject_and_peer(&self.client, &self.server);
+        let wanted = (render::protocol(self.transport.0), Some(self.transport.1));
+        let accepted = object.uncovered().iter().filter(|item| item.accepted);
+        let accepted = accepted.map(|item| (&item.peer, (item.protocol, item.port)));
+        let acknowledged = object.acknowledged().iter().map(|entry| {
+            let violation = &entry.violation;
+            (violation_peer(violation), (violation.protocol, violation.dst_port))
+        });
+        let name = || {
+            let peer = peer_of_pattern(other.pattern.as_ref()?, direction, self.transport, index)?;
+            Some(end_name(&peer, direction))
+        };
+        accepted.chain(acknowledged).any(|(peer, transport)| {
+            transport == wanted
+                && end_name(peer, direction) == name().unwrap_or_else(|| other.name.clone())
+        })
     }
 
     /// The connection and its cause on one line.
@@ -405,7 +456,13 @@ impl Party {
     }
 
     pub(super) fn new(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
-        (!endpoints.is_empty()).then_some(Self { name, workload: None, endpoints, is_any: false })
+        (!endpoints.is_empty()).then_some(Self {
+            name,
+            workload: None,
+            endpoints,
+            is_any: false,
+            pattern: None,
+        })
     }
 
     pub(super) fn api_server(index: &Index) -> Option<Self> {

@@ -3,7 +3,7 @@
 //! The [expected connections](super::expected) are evaluated as `check --assume-protect` evaluates
 //! them. Each check is only listed if it finds something.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use netenf_api::Mode;
@@ -48,6 +48,8 @@ pub struct Outlook<'a> {
     findings: BTreeMap<(String, String), Vec<Finding>>,
     /// The warnings about lookups that the policies of the DNS pods deny.
     closed_dns: BTreeMap<PolicyObject, Check>,
+    /// They stand for all addresses outside the cluster.
+    outside: Vec<Endpoint>,
 }
 
 /// An expected connection of a policy's pods that is denied.
@@ -106,20 +108,18 @@ impl<'a> Outlook<'a> {
             unknown_api_server: UnknownApiServer::new(index, traffic.1),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
+            outside: sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect(),
         };
         for policy in &new {
             let namespace = policy.object.key().0.to_owned();
             outlook.promoted.entry(namespace).or_default().push(Arc::clone(policy));
         }
-        let outside: Vec<Endpoint> =
-            sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect();
         let checks_services =
             index.network_plugin().is_some_and(|plugin| plugin.compat.service_ports);
         let mut known = HashSet::new();
         let forwarded = new.iter().flat_map(|policy| expected::forwarded(index, policy));
-        for mut connection in
-            expected_connections(stored, index, traffic, &outside).into_iter().chain(forwarded)
-        {
+        let connections = expected_connections(stored, index, traffic, &outlook.outside);
+        for mut connection in connections.into_iter().chain(forwarded) {
             // Then a recording does not show what policies see.
             let untranslated = match &connection.cause {
                 Cause::Service { name, port, .. } if checks_services => Some((name.clone(), *port)),
@@ -158,6 +158,9 @@ impl<'a> Outlook<'a> {
         let mut unknown = Vec::new();
         for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
             let Finding { connection, direction, doubt, .. } = finding;
+            if connection.is_blocked_on_purpose(self.index, object) {
+                continue;
+            }
             if let Some(doubt) = doubt {
                 unknown.push(format!("{}: {doubt}", connection.summary()));
             }
@@ -191,6 +194,29 @@ impl<'a> Outlook<'a> {
             .chain(others)
             .flatten()
             .collect()
+    }
+
+    /// Those of the `declared` connections that a promoted policy would deny, each with the namespace
+    /// and the name of that policy.
+    pub fn denied_declarations<'d>(
+        &self,
+        declared: &'d [DeclaredConnection],
+    ) -> Vec<(&'d DeclaredConnection, &(String, String))> {
+        let mut denying: HashMap<ConnectionKey, Vec<_>> = HashMap::new();
+        for (policy, findings) in &self.findings {
+            for finding in findings {
+                if finding.direction.is_some() && !finding.is_between_replicas() {
+                    denying.entry(finding.connection.key()).or_default().push(policy);
+                }
+            }
+        }
+        let mut denied = Vec::new();
+        for declaration in declared {
+            let connection = expected::declared(self.index, declaration, &self.outside);
+            let policies = connection.and_then(|connection| denying.get(&connection.key()));
+            denied.extend(policies.into_iter().flatten().map(|policy| (declaration, *policy)));
+        }
+        denied
     }
 
     /// Adds a finding to each promoted policy that denies the connection. If only others deny it,
@@ -362,11 +388,15 @@ impl Finding {
         self.connection.describe() + &detour.unwrap_or_default()
     }
 
-    /// Whether it may be allowed, or never be made: replicas need not call each of their ports.
+    /// Whether it may be allowed, or never be made.
     fn is_doubtful(&self) -> bool {
+        self.doubt.is_some() || self.is_between_replicas()
+    }
+
+    /// Replicas need not call each of their ports.
+    fn is_between_replicas(&self) -> bool {
         let ExpectedConnection { client, server, cause, .. } = &self.connection;
-        self.doubt.is_some()
-            || (client.name == server.name && matches!(cause, Cause::Declared(_, Host::Unknown)))
+        client.name == server.name && matches!(cause, Cause::Declared(_, Host::Unknown))
     }
 
     fn check_name(&self) -> CheckName {

@@ -179,7 +179,8 @@ pub fn find_uncovered<'a>(
     })
 }
 
-fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
+/// Whether the peer of an uncovered item stands for the `seen` one.
+pub fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
     let has_address = seen.address.as_ref().is_some_and(|address| {
         item.address.as_ref() == Some(address) || item.addresses.contains(address)
     });

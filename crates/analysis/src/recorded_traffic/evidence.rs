@@ -73,8 +73,10 @@ pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     let Some(mut start) = object.learned_period().0.map(|since| since.0.as_second()) else {
         return recorded;
     };
-    // The agent may have run long before the workload existed.
-    let first = entries(object).filter_map(|entry| entry.seen.0).min();
+    // The agent may have run long before the workload existed. A policy has watched it since its
+    // creation, also if it was silent.
+    let created = object.as_policy().and_then(|policy| policy.metadata.creation_timestamp.as_ref());
+    let first = entries(object).filter_map(|entry| entry.seen.0).chain(created).min();
     start = first.map_or(start, |first| start.max(first.0.as_second()));
     let mut gaps: Vec<_> = object.gaps().iter().filter_map(outage).collect();
     gaps.sort_unstable();
@@ -187,7 +189,8 @@ fn selectors(object: &Resource) -> impl Iterator<Item = (Workload, &LabelSelecto
     peers.chain(workload(&subject(object)).zip(object.selector()))
 }
 
-pub(crate) fn subject(object: &Resource) -> PeerRef {
+/// The workload that an object is for, as a peer.
+pub fn subject(object: &Resource) -> PeerRef {
     let target = object.target_ref();
     PeerRef {
         kind: target.map(|target| target.workload_kind().to_owned()),

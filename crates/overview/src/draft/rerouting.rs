@@ -10,9 +10,9 @@ use netenf_analysis::query::qualified_name;
 use netenf_analysis::unchecked::UnroutableCall;
 use netenf_learn::Workload;
 use netenf_objects::Index;
+use netenf_policy::{Endpoint, Peer, Policy, Protocol};
 use netenf_proposals::advice;
 use netenf_proposals::text::{Advice, Subcommand};
-use netenf_policy::{Endpoint, Peer, Policy, Protocol};
 
 use crate::input::Input;
 
@@ -129,7 +129,7 @@ pub(super) fn changed_pods(
         format!(
             "policies may treat the new pods of {} differently from the recorded ones; {}",
             qualified_name(workload),
- next_step()
+            next_step()
         )
     };
     differing.map(warning).collect()

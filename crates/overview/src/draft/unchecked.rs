@@ -7,12 +7,12 @@ use std::sync::Arc;
 use netenf_analysis::reachability::example::PolicyChange;
 use netenf_analysis::reachability::trust_domain;
 use netenf_learn::Workload;
-use netenf_proposals::text::Subcommand;
 use netenf_policy::containment::{covers_peer, covers_ports};
 use netenf_policy::{
     Action, Condition, DEFAULT_TRUST_DOMAIN, Direction, Endpoint, Layer, Peer, PodSet, Policy,
     Principal, Rule, Truth,
 };
+use netenf_proposals::text::Subcommand;
 
 use super::scope::{Scope, selecting_policies};
 use super::{Drafted, Effect};

@@ -166,8 +166,9 @@ fn items(list: &mut Value) -> impl Iterator<Item = &mut Value> {
     list.as_array_mut().into_iter().flatten()
 }
 
-/// The rule for TCP beside an observed query to another server is infrastructure too, and is not meant.
-fn is_for_dns(entry: &RuleEvidence) -> bool {
+/// Whether the entry is for the cluster's DNS. The rule for TCP beside an observed query to another
+/// server is infrastructure too, and is not meant.
+pub fn is_for_dns(entry: &RuleEvidence) -> bool {
     let is_cache = entry.port == Some(cluster_dns::PORT)
         && (entry.peer.namespace.as_deref() == Some(cluster_dns::NAMESPACE)
             || entry.peer.address.as_deref().is_some_and(netenf_learn::is_own_node_address));

@@ -154,7 +154,10 @@ impl Command {
         let mut words = vec![name];
         words.extend(self.arguments.iter().map(String::as_str));
         // Who has looked at all namespaces does not mean to change them all.
+        let is_for_namespace =
+            self.arguments.first().is_some_and(|first| first.starts_with("namespace/"));
         let inherited = match (&place.namespaces, access) {
+            _ if is_for_namespace => None,
             (_, Access::None) | (Some(Namespaces::All), Access::Change) => None,
             (namespaces, Access::Read | Access::Change) => namespaces.as_ref(),
         };

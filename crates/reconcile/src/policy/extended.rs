@@ -6,8 +6,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use netenf_learn::wording::list_some;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
+use netenf_proposals::text::Subcommand;
 
 use super::{DesiredObject, PolicyState, StoredObject, native_policy, policy_key};
 use crate::Step;
@@ -34,18 +34,28 @@ impl PolicyState<'_> {
             self.extended;
         let of_enforcer = match enforcer.support {
             None => Some(
-                advice!["no enforcer of extended rules was found; they need Cilium, or ", Subcommand::Install.with(["--enforce"])].to_string(),
+                advice![
+                    "no enforcer of extended rules was found; they need Cilium, or ",
+                    Subcommand::Install.with(["--enforce"])
+                ]
+                .to_string(),
             ),
             Some(ExtendedSupport::NodeAgent) if !outdated_nodes.is_empty() => Some(format!(
                 "the node agents on {} are too old for extended rules; upgrade them with {}",
                 list_some(outdated_nodes, 3),
- advice![Subcommand::Install]
+                advice![Subcommand::Install]
             )),
-            Some(support) if support.companion_kind().is_some() && self.find(companion) == StoredObject::Foreign => {
+            Some(support)
+                if support.companion_kind().is_some()
+                    && self.find(companion) == StoredObject::Foreign =>
+            {
                 let (key, kind) = (policy_key(self.policy), companion?.kind);
                 Some(format!(
                     "{} {}/{}{} does not belong to this policy; rename or delete it",
-                    kind.as_str(), key.namespace, key.name, kind.name_suffix()
+                    kind.as_str(),
+                    key.namespace,
+                    key.name,
+                    kind.name_suffix()
                 ))
             }
             Some(_) => companion_refusal.map(str::to_owned),

@@ -1,12 +1,13 @@
 //! Finds the policy at the other end of a connection that denies it too.
 
+use netenf_analysis::recorded_traffic::subject;
 use netenf_api::{PeerRef, Protocol};
 use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, Layer, PodEndpoint, Transport};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::text::{Advice, Subcommand};
-use netenf_proposals::{advice, render};
+use netenf_proposals::{advice, render, text};
 
 /// The ID, peer, protocol and port of each violation and uncovered item.
 fn entries(object: &Resource) -> impl Iterator<Item = (&str, &PeerRef, (Protocol, Option<u16>))> {
@@ -44,13 +45,19 @@ pub(super) fn next_step<'a>(
     let transport = Transport::Port(render::port_protocol(protocol)?, port?);
     let is_allowed =
         model.allows(render::learned_direction(other.direction()?), &Endpoint::Pod(pod), transport);
-    (!is_allowed).then(|| {
-        format!("the {key} may deny it too; look for a new violation after the next attempt").into()
-    })
+    if is_allowed {
+        return None;
+    }
+    let own = subject(object);
+    let (client, server) =
+        render::learned_direction(object.direction()?).subject_and_peer(&own, peer);
+    let to = format!("{}:{}", text::peer(server), text::port_name(port, None, protocol));
+    let command = Subcommand::Allow.with(["--from", &text::peer(client), "--to", &to]);
+    Some(advice![format!("the {key} has no rule for it either; run "), command])
 }
 
 /// Whether the object is for the workload of `peer`.
-pub(super) fn is_for(object: &Resource, peer: &PeerRef) -> bool {
+pub(crate) fn is_for(object: &Resource, peer: &PeerRef) -> bool {
     peer.namespace == object.metadata().namespace
         && object.target_ref().is_some_and(|target| {
             Some(target.workload_kind()) == peer.kind.as_deref()

@@ -115,8 +115,12 @@ pub(super) fn changes_in_groups(
     let [before, after] = [0, 1].map(|side| {
         let (snapshot, known) = (snapshots[side], &known[side]);
         let nodes = snapshot.reach.resolve_node_groups(snapshot.index, &groups);
-        let outside =
-            NonWorkloadEndpoints { index: snapshot.index, ranges: ranges.clone(), nodes, names: names.clone() };
+        let outside = NonWorkloadEndpoints {
+            index: snapshot.index,
+            ranges: ranges.clone(),
+            nodes,
+            names: names.clone(),
+        };
         let wanted = known.iter().filter(|(workload, _)| wanted(workload));
         wanted
             .flat_map(|workload| snapshot.reach.links_outside(workload, &outside))

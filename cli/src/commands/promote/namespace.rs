@@ -1,0 +1,193 @@
+//! `promote namespace/NAME`: monitors or protects a namespace as a whole.
+
+use netenf_api::Mode;
+use netenf_proposals::advice;
+use netenf_proposals::text::{Command, Subcommand, format_duration};
+use netenf_workflow::{Level, NamespacePlan, PromoteRequest};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::{Args, preflight_table};
+use crate::args::GlobalArgs;
+use crate::clock;
+use crate::error::{CommandError, Exit};
+use crate::output::{self, pluralize, report_advice};
+use crate::wiring::connections::{ConnectionJson, Undecided};
+use crate::wiring::namespace_report::print_checks;
+use crate::wiring::session::Session;
+
+/// How long a trial lasts without `--revert-after`, in seconds.
+const TRIAL: i64 = 600;
+
+/// The output of `-o json`.
+#[derive(Serialize)]
+struct Report<'a> {
+    items: Vec<Value>,
+    connections: Vec<ConnectionJson<'a>>,
+}
+
+/// Runs the command. `global` has the store and the namespace.
+pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
+    let flags = [
+        ("--skip-failed", args.skip_failed),
+        ("--skip-monitor", args.skip_monitor),
+        ("--output-dir", args.gitops.is_some()),
+        ("--namespace-selector", args.namespaces.is_given()),
+    ];
+    if let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given) {
+        return Err(CommandError::usage(format!(
+            "{flag} is for single policies, and not for namespace/{namespace}"
+        ))
+        .with_hint(format!("select them with --all -n {namespace}")));
+    }
+    if args.protect { protect(global, args, namespace) } else { monitor(global, args, namespace) }
+}
+
+fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
+    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    let traffic = session.expected_traffic(&args.state, global)?;
+    let mut result =
+        netenf_workflow::monitor_namespace(&session, namespace, &args.request(), &traffic)?;
+    if args.output.is_some() {
+        print_json(&mut result, args, namespace)?;
+    }
+    let NamespacePlan { plan, undecided, missing_time } = result;
+    if plan.operations.is_empty() && !plan.has_errors() {
+        global
+            .reporter
+            .send([Level::Info
+                .message(format!("each workload of {namespace} has its policies already"))]);
+    }
+    let exit = session.execute_for_namespace(namespace, plan)?;
+    let (exit, _) = session.await_agent_quietly(global, exit)?;
+    if exit != Exit::Done || args.dry_run.mode.is_some() {
+        return Ok(exit);
+    }
+    if !undecided.is_empty() {
+        let count = pluralize(undecided.len(), "connection");
+        output::report(&format!(
+            "so far {count} would be blocked; the next command asks about each"
+        ));
+    }
+    let when = match (missing_time, &global.cluster) {
+        (0, _) => String::new(),
+        (seconds, Some(_)) => {
+            format!("in {}, at {}, ", format_duration(seconds), time_after(seconds))
+        }
+        (seconds, None) => format!("learn {} more of traffic, and then ", format_duration(seconds)),
+    };
+    report_advice(advice![format!("next: {when}run "), protect_command(args, namespace)]);
+    Ok(exit)
+}
+
+fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
+    let (mut session, mut result) = plan_protection(global, args, namespace)?;
+    let can_ask =
+        output::can_ask() && args.dry_run.mode.is_none() && args.output.is_none() && !args.yes;
+    if can_ask && !result.undecided.is_empty() {
+        let answers = undecided(&result, args, namespace).ask()?;
+        if !answers.is_empty() {
+            // The answers are changes of their own, which need the lock of a folder.
+            drop(session);
+            answers.write(global, &args.state)?;
+            (session, result) = plan_protection(global, args, namespace)?;
+        }
+    }
+    if args.output.is_some() {
+        print_json(&mut result, args, namespace)?;
+    } else {
+        undecided(&result, args, namespace).print()?;
+        if args.all_checks {
+            preflight_table::print_preflight(&result.plan, Mode::Protect, None)?;
+        } else {
+            print_checks(&result)?;
+        }
+    }
+    if !result.undecided.is_empty() || result.plan.failed_checks().next().is_some() {
+        global.reporter.send(std::mem::take(&mut result.plan.warnings));
+        return Err(refusal(global, &result, namespace));
+    }
+    let is_changed = !result.plan.operations.is_empty();
+    let exit = session.execute_for_namespace(namespace, result.plan)?;
+    let (exit, end_of_trial) = session.await_agent_quietly(global, exit)?;
+    if !is_changed && exit == Exit::Done {
+        global
+            .reporter
+            .send([Level::Info
+                .message(format!("all policies of {namespace} are in protect mode already"))]);
+    }
+    if let Some(time) = end_of_trial {
+        let command = Subcommand::Confirm.with([format!("namespace/{namespace}")]);
+        report_advice(advice![
+            format!(
+                "the trial ends at {time}, and the policies return to monitor mode; test your application, and then run "
+            ),
+            command
+        ]);
+    }
+    Ok(exit)
+}
+
+fn plan_protection(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+) -> Result<(Session, NamespacePlan), CommandError> {
+    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    let traffic = session.preflight_traffic(&args.state, global)?;
+    let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| TRIAL));
+    let request = PromoteRequest { revert_after, ..args.request() };
+    let result = netenf_workflow::protect_namespace(&session, namespace, &request, &traffic)?;
+    Ok((session, result))
+}
+
+fn refusal(global: &GlobalArgs, result: &NamespacePlan, namespace: &str) -> CommandError {
+    let error = CommandError::negative(format!("no policy of {namespace} was promoted"));
+    let is_early = result
+        .plan
+        .failed_checks()
+        .any(|(_, check)| check.name == netenf_analysis::preflight::CheckName::Window);
+    if is_early && global.cluster.is_some() && result.missing_time > 0 {
+        let time = time_after(result.missing_time);
+        return error
+            .with_hint(format!("follow the steps above, and repeat the command after {time}"));
+    }
+    error.with_hint("follow the steps above, and repeat the command")
+}
+
+fn undecided<'a>(result: &'a NamespacePlan, args: &'a Args, namespace: &'a str) -> Undecided<'a> {
+    Undecided { connections: &result.undecided, namespace, state: &args.state }
+}
+
+/// Prints the checks and the connections, which then are all that standard output has.
+fn print_json(
+    result: &mut NamespacePlan,
+    args: &Args,
+    namespace: &str,
+) -> Result<(), CommandError> {
+    result.plan.results.clear();
+    let undecided = undecided(result, args, namespace);
+    let items = preflight_table::items_json(&result.plan, args.mode());
+    output::print(&output::json(&Report { items, connections: undecided.to_json() })?)
+}
+
+/// The next command, with the flags of this one that it needs too.
+fn protect_command(args: &Args, namespace: &str) -> Command {
+    let (request, usual) = (args.request(), netenf_analysis::preflight::Requirements::default());
+    let mut command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+    for (flag, seconds, usual) in [
+        ("--min-window", args.min_window, usual.min_window),
+        ("--quiet-period", args.quiet_period, usual.quiet_period),
+    ] {
+        if seconds != usual {
+            command = command.with([flag, &format!("{seconds}s")]);
+        }
+    }
+    let files = request.cluster_state.iter().flat_map(|path| ["--cluster-state", path]);
+    command.with(files).with(&request.object_flags)
+}
+
+fn time_after(seconds: i64) -> String {
+    let time = clock::now().checked_add(jiff::SignedDuration::from_secs(seconds));
+    output::format_time(time.unwrap_or(jiff::Timestamp::MAX))
+}

@@ -1,0 +1,277 @@
+//! `namespace/NAME`, and the decisions about connections, in a folder.
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use netenf_testkit::tmux::Tmux;
+use rstest::rstest;
+use serde_json::Value;
+
+use crate::environment::{Environment, NOW};
+
+const MONITOR: &str = "promote namespace/shop --dir policies";
+const PROTECT: &str = "promote namespace/shop --protect --dir policies";
+
+/// The demo's shop in monitor mode.
+fn monitored() -> Environment {
+    let environment = Environment::of_demo();
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    environment.run_ok(MONITOR);
+    environment
+}
+
+/// The rows that the preflight of `command` lists.
+fn undecided(environment: &Environment, command: &str) -> Vec<Value> {
+    let run = environment.run(&format!("{command} --dry-run -o json"));
+    let report: Value = run.stdout.parse().unwrap_or_else(|_| panic!("{run}"));
+    report["connections"].as_array().unwrap().clone()
+}
+
+/// The ID of the row with these ports.
+fn id(environment: &Environment, ports: &str) -> String {
+    let rows = undecided(environment, PROTECT);
+    let found: Vec<_> = rows.iter().filter(|row| row["ports"] == ports).collect();
+    assert_eq!(found.len(), 1, "{rows:#?}");
+    found[0]["id"].as_str().unwrap().to_owned()
+}
+
+/// Runs a command as the plugin has printed it.
+fn run_printed(environment: &Environment, command: &Value) {
+    environment.run_ok(command.as_str().unwrap().strip_prefix("kubectl netenf ").unwrap());
+}
+
+/// Whether the policies would allow the connection in protect mode.
+fn is_allowed(environment: &Environment, from: &str, to: &str) -> bool {
+    let flags = "-n shop --assume-protect --cluster-state state.yaml --dir policies";
+    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
+    assert!(run.code <= 1, "{run}");
+    run.code == 0
+}
+
+/// Learns that `web` has called these ports of `db`, in the form of the demo's later flows.
+fn learn_calls_of_db(environment: &Environment, ports: std::ops::Range<u16>) {
+    let recorded = environment.read("flows.jsonl");
+    let line = recorded.lines().find(|line| line.contains(":9999")).unwrap();
+    let mut flow: Value = line.parse().unwrap();
+    flow["time"] = "2026-09-02T12:10:00Z".into();
+    flow["flow"]["time"] = flow["time"].clone();
+    let mut text = String::new();
+    for port in ports {
+        flow["flow"]["l4"]["TCP"]["destination_port"] = port.into();
+        writeln!(text, "{flow}").unwrap();
+    }
+    environment.write("scan.jsonl", text);
+    environment.run_ok("learn --input-file scan.jsonl --cluster-state state.yaml --dir policies");
+}
+
+#[test]
+fn closes_both_directions_of_every_workload_after_a_decision_for_each_connection() {
+    let environment = monitored();
+    let before = environment.files("policies");
+    insta::assert_snapshot!("preflight", environment.run(PROTECT));
+    assert_eq!(environment.files("policies"), before);
+
+    environment.run_ok(&format!("allow {} --dir policies", id(&environment, "443/TCP")));
+    let unwanted = ["8080/TCP", "9999/TCP"].map(|ports| id(&environment, ports)).join(" ");
+    environment.run_ok(&format!("ack {unwanted} --reason unwanted --dir policies"));
+    assert!(
+        environment.run_ok(PROTECT).ends_with("namespace/shop: 10 policies promoted (protect)\n")
+    );
+
+    let audit = environment
+        .run_ok("audit -n shop --cluster-state state.yaml --dir policies --fail-on medium");
+    assert!(audit.contains("5 protected   5 protected"), "{audit}");
+    for (from, to, expected) in [
+        ("deploy/web", "deploy/api:8080", true),
+        ("deploy/api", "sts/db:5432", true),
+        ("cronjob/report", "sts/db:5432", true),
+        ("deploy/web", "api.example.com:443", true),
+        ("sts/db", "kube-system/svc/kube-dns:53/UDP", true),
+        ("deploy/web", "sts/db:5432", false),
+        ("deploy/web", "sts/db:9999", false),
+        ("sts/db", "203.0.113.9:443", false),
+        ("deploy/api", "deploy/cache:6379", false),
+    ] {
+        assert_eq!(is_allowed(&environment, from, to), expected, "{from} -> {to}");
+    }
+    let exported = environment.run_ok("export namespace/shop --dir policies");
+    assert_eq!(exported.matches("\nkind: NetworkPolicy").count(), 10);
+    assert!(!exported.contains("Prune=false"));
+}
+
+#[test]
+fn repeating_a_step_changes_nothing() {
+    let environment = monitored();
+    let before = environment.files("policies");
+    assert_eq!(environment.run_ok(MONITOR), "");
+    assert_eq!(environment.files("policies"), before);
+}
+
+#[test]
+fn the_same_command_finishes_a_partial_promotion() {
+    let environment = Environment::of_demo();
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    environment.run_ok("promote deploy/web -n shop --dir policies");
+    environment.run_ok(MONITOR);
+    for row in undecided(&environment, PROTECT) {
+        run_printed(&environment, &row["ack"]);
+    }
+    environment.run_ok("promote deploy/api -n shop --protect --dir policies");
+    assert!(environment.run_ok(PROTECT).ends_with("8 policies promoted (protect)\n"));
+    assert!(is_allowed(&environment, "deploy/web", "deploy/api:8080"));
+}
+
+#[test]
+fn one_decision_changes_both_ends() {
+    let environment = monitored();
+    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+    let id = id(&environment, "6379/TCP");
+    assert!(!is_allowed(&environment, "deploy/web", "deploy/cache:6379"));
+
+    environment.run_ok(&format!("ack {id} --reason unwanted --dir policies"));
+    environment.run_ok("violations -n shop --exit-code --dir policies");
+    assert!(undecided(&environment, PROTECT).iter().all(|row| row["id"] != *id));
+    environment.run_ok(&format!("ack {id} --undo --dir policies"));
+    assert_eq!(self::id(&environment, "6379/TCP"), id);
+
+    environment.run_ok(&format!("allow {} --dir policies", &id[..5]));
+    assert!(is_allowed(&environment, "deploy/web", "deploy/cache:6379"));
+    environment.run_ok("violations -n shop --exit-code --dir policies");
+}
+
+#[rstest]
+#[case::workloads("deploy/cache", "sts/db:5432", "sts/db:5433")]
+#[case::udp("deploy/api", "deploy/cache:8125/UDP", "deploy/cache:8125")]
+#[case::other_namespace("monitoring/sts/prometheus", "sts/db:9187", "sts/db:5432")]
+#[case::address("sts/db", "203.0.113.9:443", "203.0.113.10:443")]
+#[case::domain_name("sts/db", "backup.example.com:443", "backup.example.com:80")]
+fn allows_a_connection_before_it_is_made(
+    #[case] from: &str,
+    #[case] to: &str,
+    #[case] other: &str,
+) {
+    let environment = monitored();
+    assert!(!is_allowed(&environment, from, to));
+    let command = format!("allow --from {from} --to {to} -n shop --dir policies");
+    environment.run_ok(&command);
+    assert!(is_allowed(&environment, from, to));
+    assert!(!is_allowed(&environment, from, other));
+
+    let before = environment.files("policies");
+    assert!(environment.run(&command).stderr.contains("nothing to change"));
+    assert_eq!(environment.files("policies"), before);
+}
+
+#[test]
+fn a_scan_is_one_row() {
+    let environment = monitored();
+    learn_calls_of_db(&environment, 1000..2000);
+    let rows = undecided(&environment, PROTECT);
+    let scans: Vec<_> = rows.iter().filter(|row| row["server"] == "shop/statefulset/db").collect();
+    assert_eq!(scans.len(), 1, "{rows:#?}");
+    run_printed(&environment, &scans[0]["ack"]);
+    assert_eq!(undecided(&environment, PROTECT).len(), rows.len() - 1);
+}
+
+#[rstest]
+#[case::no_namespace("promote namespace/none", 1, "no workload of namespace none is known")]
+#[case::with_workload("promote namespace/shop deploy/web", 2, "give it alone")]
+#[case::one_direction("promote namespace/shop --direction egress", 2, "give it alone")]
+#[case::unmonitored(
+    "promote namespace/monitoring --protect",
+    1,
+    "promote namespace/monitoring --dir policies first"
+)]
+#[case::partial("promote namespace/shop --protect --skip-failed", 2, "is for single policies")]
+#[case::unknown_id("allow c0000000", 1, "no connection has the id")]
+#[case::mixed_ids("allow c0000000 u0000000", 2, "cannot be mixed")]
+#[case::misspelled(
+    "allow --from deploy/wbe --to sts/db:5432 -n shop",
+    1,
+    "shop/deployment/wbe is not known"
+)]
+#[case::all_servers("allow --from deploy/web --to world:443 -n shop", 1, "no rule can be written")]
+fn a_wrong_command_changes_nothing(
+    #[case] command: &str,
+    #[case] code: i32,
+    #[case] message: &str,
+) {
+    let environment = monitored();
+    let before = environment.files("policies");
+    let run = environment.run(&format!("{command} --dir policies"));
+    assert!(run.code == code && run.stderr.contains(message), "{run}");
+    assert_eq!(environment.files("policies"), before);
+}
+
+#[rstest]
+#[case::node("172.30.0.2:10250", "node/node-2")]
+#[case::node_of_the_api_server("172.30.0.1:10250", "node/node-1")]
+#[case::node_port("172.30.0.2:30080", "nodeport/shop/web")]
+fn an_address_of_the_cluster_is_no_outside_server(#[case] address: &str, #[case] name: &str) {
+    let environment = Environment::with_testdata("real/cilium");
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    environment.run_ok(MONITOR);
+    let rows = undecided(&environment, PROTECT);
+    assert!(
+        rows.iter().all(|row| !row["server"].as_str().unwrap().contains("172.30.")),
+        "{rows:#?}"
+    );
+    let ends = format!("--from deploy/worker --to {address} -n shop --dir policies");
+    let run = environment.run(&format!("allow {ends}"));
+    assert!(run.stderr.contains(&format!("may now call {name} ")), "{run}");
+    let run =
+        environment.run(&format!("check {ends} --assume-protect --cluster-state state.gz -o json"));
+    assert_eq!(run.stdout.parse::<Value>().unwrap()["egress"]["verdict"], "allow", "{run}");
+}
+
+#[test]
+fn one_command_restarts_all_pods_whose_connections_are_older_than_the_flows() {
+    let environment = Environment::with_testdata("real/cilium");
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    environment.run_ok(MONITOR);
+    let printed = environment.run(PROTECT).stdout;
+    assert_eq!(printed.matches("kubectl rollout restart").count(), 1, "{printed}");
+    assert!(printed.contains("deployment/worker statefulset/db -n shop"), "{printed}");
+}
+
+#[rstest]
+fn the_printed_commands_decide_every_connection_of_a_real_network(
+    #[values("cilium", "calico", "calico-vxlan", "istio")] network: &str,
+    #[values("allow", "ack")] decision: &str,
+) {
+    let environment = Environment::with_testdata(&format!("real/{network}"));
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    environment.run_ok(MONITOR);
+    let rows = undecided(&environment, PROTECT);
+    assert!(!rows.is_empty());
+    for row in &rows {
+        // One rule may cover several rows.
+        if undecided(&environment, PROTECT).iter().any(|other| other["id"] == row["id"]) {
+            let is_complete =
+                row[decision].as_str().is_some_and(|command| !command.contains("NETWORK"));
+            run_printed(&environment, &row[if is_complete { decision } else { "ack" }]);
+        }
+    }
+    assert_eq!(undecided(&environment, PROTECT), [""; 0]);
+    // The recordings are short, and began after their pods.
+    environment.run_ok(&format!("{PROTECT} --accept window,quiet,restart"));
+}
+
+#[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
+fn a_terminal_asks_about_each_connection() {
+    let environment = monitored();
+    let Some(tmux) = Tmux::start(160, 50) else { return };
+    tmux.install(Path::new(env!("CARGO_BIN_EXE_kubectl-netenf")));
+    let folder = environment.path(".");
+    tmux.run(&format!("cd {} && NETENF_TEST_NOW={NOW} netenf {PROTECT}", folder.display()));
+    for (question, answer) in
+        [("(1/3) node/n2", "b"), ("(2/3) shop/deployment/web -> external", "a"), ("(3/3)", "b")]
+    {
+        tmux.await_text(question);
+        tmux.enter(answer);
+    }
+    tmux.await_text("namespace/shop: 10 policies promoted (protect)");
+    assert!(is_allowed(&environment, "deploy/web", "api.example.com:443"));
+    assert!(!is_allowed(&environment, "deploy/web", "sts/db:9999"));
+}

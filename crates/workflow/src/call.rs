@@ -1,0 +1,326 @@
+//! Joins what the policies at both ends know about a connection.
+//!
+//! Uncovered items and violations belong to one policy. A person decides about the client, the server
+//! and the port, so these have one ID, whatever found them.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use netenf_analysis::denied_traffic::find_denied;
+use netenf_analysis::monitor::{DeniedTraffic, to_violation};
+use netenf_analysis::preflight::{Outlook, end_name, find_uncovered, is_listed_peer};
+use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
+use netenf_api::{Direction, Mode, PeerRef, Protocol, Violation};
+use netenf_learn::name::short_hash;
+use netenf_objects::Index;
+use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored, is_id_match};
+use netenf_proposals::render;
+use netenf_proposals::text::{pluralize, port_name};
+
+mod entry;
+mod peer;
+
+pub use entry::Opening;
+pub(crate) use entry::{Entry, Listing};
+
+/// With this many ports between a client and a server, all of them are one connection.
+const PORTS_OF_SCAN: usize = 10;
+
+/// What a person is asked about: one port between a client and a server, or all ports of a scan.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Connection {
+    /// The same at both ends.
+    pub id: String,
+    /// The name of the client.
+    pub client: String,
+    /// The name of the server.
+    pub server: String,
+    /// Never empty.
+    calls: Vec<Call>,
+}
+
+/// A client, a server and a port, and the policies that deny them.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Call {
+    pub(crate) client: PeerRef,
+    pub(crate) server: PeerRef,
+    pub(crate) protocol: Protocol,
+    pub(crate) port: Option<u16>,
+    pub(crate) entries: Vec<Entry>,
+    /// The object and the field that declare it.
+    declared_in: Option<String>,
+}
+
+/// Calls by the names of their client and server, and by their port.
+#[derive(Debug, Default)]
+pub(crate) struct Calls(BTreeMap<(String, String), CallsByPort>);
+
+type CallsByPort = BTreeMap<(Option<u16>, Protocol), Call>;
+
+impl Connection {
+    /// Whether `text` has the form of its ID, and not of that of a violation or an uncovered item.
+    pub fn is_id(text: &str) -> bool {
+        text.starts_with('c')
+    }
+
+    /// The port and the protocol, or the number of ports.
+    pub fn ports(&self) -> String {
+        match &self.calls[..] {
+            [call] => port_name(call.port, None, call.protocol),
+            calls => pluralize(calls.len(), "port"),
+        }
+    }
+
+    /// How many connections were seen.
+    pub fn count(&self) -> i64 {
+        self.calls.iter().map(Call::count).fold(0, i64::saturating_add)
+    }
+
+    /// Whether a policy in protect mode has denied it.
+    pub fn was_blocked(&self) -> bool {
+        self.entries().any(|entry| entry.listing == Listing::Violation(Mode::Protect))
+    }
+
+    /// Why it is known.
+    pub fn evidence(&self) -> String {
+        let times = pluralize(usize::try_from(self.count()).unwrap_or(usize::MAX), "time");
+        let declared = self.calls.iter().find_map(|call| call.declared_in.as_ref());
+        let seen = match (self.was_blocked(), self.count()) {
+            (true, _) => format!("blocked {times}"),
+            (false, 0) => "not seen yet".to_owned(),
+            (false, _) if self.entries().all(Entry::is_unanswered) => {
+                format!("tried {times}, never answered")
+            }
+            (false, _) => format!("seen {times}"),
+        };
+        declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
+    }
+
+    /// The narrowest way to allow it that works at each end.
+    pub fn opening(&self) -> &Opening {
+        self.entries().map(|entry| &entry.opening).max().unwrap_or(&Opening::Narrowest)
+    }
+
+    /// Whether this proposal or policy denies it.
+    pub fn is_denied_by(&self, object: &ResourceKey) -> bool {
+        self.entries().any(|entry| {
+            (&entry.object.namespace, &entry.object.name) == (&object.namespace, &object.name)
+        })
+    }
+
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.calls.iter().flat_map(|call| &call.entries)
+    }
+}
+
+impl fmt::Display for Connection {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} -> {} {}", self.client, self.server, self.ports())
+    }
+}
+
+impl Call {
+    /// A call that no policy lists yet.
+    pub(crate) fn new(
+        client: PeerRef,
+        server: PeerRef,
+        protocol: Protocol,
+        port: Option<u16>,
+    ) -> Self {
+        Self { client, server, protocol, port, entries: Vec::new(), declared_in: None }
+    }
+
+    /// The ID of the connection with only this call.
+    pub(crate) fn id(&self) -> String {
+        let (client, server) = self.names();
+        connection_id(&client, &server, &port_name(self.port, None, self.protocol))
+    }
+
+    /// The names of the client and the server.
+    pub(crate) fn names(&self) -> (String, String) {
+        (end_name(&self.client, Direction::Ingress), end_name(&self.server, Direction::Egress))
+    }
+
+    /// The workload whose policy for `direction` decides, and its peer.
+    pub(crate) fn subject_and_peer(&self, direction: Direction) -> (&PeerRef, &PeerRef) {
+        render::learned_direction(direction).subject_and_peer(&self.client, &self.server)
+    }
+
+    /// Whether a person has decided, at either end, that it stays blocked.
+    pub(crate) fn is_blocked_on_purpose(&self) -> bool {
+        self.entries.iter().any(|entry| entry.item.accepted)
+    }
+
+    /// Both ends count the same connections, and so do a policy's violations and uncovered items.
+    fn count(&self) -> i64 {
+        let mut counts = BTreeMap::<_, i64>::new();
+        for Entry { object, item, listing, .. } in &self.entries {
+            let count =
+                counts.entry((object, matches!(listing, Listing::Violation(_)))).or_default();
+            *count = count.saturating_add(item.count);
+        }
+        counts.into_values().max().unwrap_or_default()
+    }
+}
+
+impl Calls {
+    /// The uncovered items and violations of `objects`.
+    pub(crate) fn listed<'a>(
+        objects: impl IntoIterator<Item = &'a Resource>,
+        index: &Index,
+    ) -> Self {
+        let mut calls = Self::default();
+        for object in objects {
+            calls.add_uncovered(object);
+            for violation in object.violations() {
+                calls.add_violation(
+                    object,
+                    Entry::of_violation(object, violation, index),
+                    violation,
+                );
+            }
+            for acknowledged in object.acknowledged() {
+                let mut entry = Entry::of_violation(object, &acknowledged.violation, index);
+                entry.item.accepted = true;
+                calls.add_violation(object, entry, &acknowledged.violation);
+            }
+        }
+        calls
+    }
+
+    /// What `policies` and the other `stored` objects list, and the recorded and declared calls that
+    /// `policies` would deny in protect mode.
+    pub(crate) fn denied_by(
+        policies: &[&Resource],
+        stored: &[Stored],
+        traffic: &RecordedTraffic,
+    ) -> Self {
+        let RecordedTraffic { index, edges, declared, unchecked, .. } = traffic;
+        let name = |object: &Resource| (object.key().namespace, object.key().name);
+        let by_name: BTreeMap<_, _> =
+            policies.iter().map(|policy| (name(policy), *policy)).collect();
+        let others = stored.iter().map(|stored| &stored.object);
+        let others = others.filter(|other| !by_name.contains_key(&name(other)));
+        let mut calls = Self::listed(others.chain(policies.iter().copied()), index);
+        for denied in find_denied(stored, policies, traffic).0 {
+            calls.add_denied(by_name[&denied.policy], &denied, index);
+        }
+        let outlook = Outlook::new(stored, policies, index, (edges, declared), unchecked);
+        for (declaration, policy) in outlook.denied_declarations(declared) {
+            let Some(call) = peer::declared_call(declaration, index) else { continue };
+            let (policy, call) = (by_name[policy], calls.get_or_insert(call));
+            call.declared_in.get_or_insert_with(|| declaration.place.clone());
+            if call.entries.iter().all(|entry| entry.object != policy.key()) {
+                call.entries.extend(Entry::unlisted(policy, call, index));
+            }
+        }
+        calls
+    }
+
+    /// Adds all recorded and declared calls without evaluating them, so that their IDs are found.
+    pub(crate) fn add_known(&mut self, traffic: &RecordedTraffic) {
+        for edge in &traffic.edges {
+            self.get_or_insert(peer::recorded_call(edge));
+        }
+        for declaration in &traffic.declared {
+            if let Some(call) = peer::declared_call(declaration, &traffic.index) {
+                self.get_or_insert(call);
+            }
+        }
+    }
+
+    /// The known call with the same ends and port, or else `call`.
+    pub(crate) fn get_or_insert(&mut self, call: Call) -> &mut Call {
+        self.0.entry(call.names()).or_default().entry((call.port, call.protocol)).or_insert(call)
+    }
+
+    /// All calls.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Call> {
+        self.0.values().flat_map(BTreeMap::values)
+    }
+
+    /// The connections that nobody has decided, and that a `wanted` object denies.
+    pub(crate) fn undecided(&self, wanted: impl Fn(&ResourceKey) -> bool) -> Vec<Connection> {
+        let mut connections = Vec::new();
+        for ((client, server), calls) in &self.0 {
+            let undecided = calls.values().filter(|call| {
+                !call.is_blocked_on_purpose()
+                    && call.entries.iter().any(|entry| wanted(&entry.object))
+            });
+            let calls: Vec<Call> = undecided.cloned().collect();
+            let connection = |id, calls| Connection {
+                id,
+                client: client.clone(),
+                server: server.clone(),
+                calls,
+            };
+            if calls.len() >= PORTS_OF_SCAN {
+                connections.push(connection(scan_id(client, server), calls));
+            } else {
+                connections.extend(calls.into_iter().map(|call| connection(call.id(), vec![call])));
+            }
+        }
+        connections
+    }
+
+    /// The calls of each connection with this ID, which may be shortened.
+    pub(crate) fn find(&self, id: &str) -> Vec<Vec<Call>> {
+        let mut found = Vec::new();
+        for ((client, server), calls) in &self.0 {
+            if is_id_match(&scan_id(client, server), id) {
+                found.push(calls.values().cloned().collect());
+            }
+            let matching = calls.values().filter(|call| is_id_match(&call.id(), id));
+            found.extend(matching.map(|call| vec![call.clone()]));
+        }
+        found
+    }
+
+    fn add_uncovered(&mut self, object: &Resource) {
+        let Some(direction) = object.direction() else { return };
+        let own = subject(object);
+        for item in object.uncovered() {
+            let (client, server) = render::learned_direction(direction)
+                .subject_and_peer(own.clone(), item.peer.clone());
+            let call = self.get_or_insert(Call::new(client, server, item.protocol, item.port));
+            call.entries.push(Entry::of_item(object, item.clone(), Listing::Uncovered));
+        }
+    }
+
+    fn add_violation(&mut self, object: &Resource, entry: Entry, violation: &Violation) {
+        let Violation { source, dest, protocol, dst_port, .. } = violation;
+        // An uncovered item knows more, such as that a node only forwards a node port.
+        let item = object.uncovered().iter().find(|item| {
+            (item.protocol, item.port) == (*protocol, *dst_port)
+                && is_listed_peer(&item.peer, violation_peer(violation))
+        });
+        let mut call = Call::new(source.clone(), dest.clone(), *protocol, *dst_port);
+        match (item, violation.direction) {
+            (Some(item), Direction::Ingress) => call.client = item.peer.clone(),
+            (Some(item), Direction::Egress) => call.server = item.peer.clone(),
+            (None, _) => {}
+        }
+        self.get_or_insert(call).entries.push(entry);
+    }
+
+    fn add_denied(&mut self, policy: &Resource, denied: &DeniedTraffic, index: &Index) {
+        let Some(violation) = to_violation(denied, Mode::Monitor) else { return };
+        let is_listed = find_uncovered(policy.uncovered(), denied).is_some()
+            || policy.listed_violations().any(|known| known.id == violation.id);
+        if !is_listed {
+            let call = self.get_or_insert(peer::recorded_call(&denied.edge));
+            let mut entry = Entry::of_violation(policy, &violation, index);
+            entry.listing = Listing::Missing;
+            call.entries.push(entry);
+        }
+    }
+}
+
+fn connection_id(client: &str, server: &str, ports: &str) -> String {
+    format!("c{}", short_hash(&format!("{client} {server} {ports}")))
+}
+
+fn scan_id(client: &str, server: &str) -> String {
+    connection_id(client, server, "*")
+}

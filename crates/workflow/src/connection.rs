@@ -1,0 +1,332 @@
+//! The two decisions about a connection. Each changes the policies at both of its ends.
+
+use std::collections::BTreeMap;
+
+use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::fit::workload_of;
+use netenf_analysis::preflight::peer_of_pattern;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::Direction;
+use netenf_objects::Index;
+use netenf_policy::Protocol;
+use netenf_proposals::lifecycle::{
+    self, Acknowledgement, Refusal, Resource, ResourceKey, Selection, Verb,
+};
+use netenf_proposals::text::{Subcommand, pluralize, port_name};
+use netenf_proposals::{advice, render};
+
+use crate::allow::{AllowBy, allow_entry, check_enforceable};
+use crate::call::{Call, Calls, Entry, Listing, Opening};
+use crate::decide::record_cleared_entries;
+use crate::default_deny::is_default_deny;
+use crate::identifier;
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::store_view::StoreView;
+
+mod unlisted;
+
+/// Begins the note of an uncovered item that stays blocked.
+const REASON_NOTE: &str = "blocked on purpose: ";
+
+/// How the user names a connection.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ConnectionRef {
+    /// By its ID, or a unique prefix.
+    Id(String),
+    /// By its ends. It need not have been seen.
+    Ends {
+        /// The client.
+        client: EndpointPattern,
+        /// The server.
+        server: EndpointPattern,
+        /// The protocol, and the port of the server itself.
+        transport: (Protocol, u16),
+    },
+}
+
+/// The changed copies of stored objects, each with the IDs of the connections that changed it.
+#[derive(Default)]
+struct Changes(BTreeMap<ResourceKey, (Resource, Vec<String>)>);
+
+/// Adds the rules that each connection needs at each end and on each hop. Fails if one is refused.
+pub fn allow_connections<S: StoreView>(
+    store: &S,
+    traffic: &RecordedTraffic,
+    connections: &[ConnectionRef],
+    by: AllowBy<'_>,
+) -> Result<Plan, S::Error> {
+    let (mut plan, mut changes) = (Plan::default(), Changes::default());
+    for mut calls in find(store, traffic, connections)? {
+        // A scan also stands for the ports that were decided one by one.
+        if calls.len() > 1 {
+            calls.retain(|call| !call.is_blocked_on_purpose());
+        }
+        let mut opened = Vec::new();
+        for call in &calls {
+            for entry in &call.entries {
+                if !store.may_change(&entry.object.namespace) {
+                    continue;
+                }
+                let object = changes.object(store, entry, call)?;
+                open(store, &traffic.index, object, entry, by, &mut plan)?;
+                if by == AllowBy::Narrowest {
+                    unlisted::require_allowed(store, &traffic.index, object, call)?;
+                }
+                opened.push(entry);
+            }
+            plan.warnings.extend(ask_owner(store, call));
+        }
+        plan.follow_ups.extend(describe(&calls, &opened, by).map(|text| Level::Info.message(text)));
+    }
+    for (key, (object, ids)) in changes.0 {
+        let Some(stored) = store.find(&key) else { continue };
+        plan.warnings.extend(check_enforceable(store, &stored.object, &object)?);
+        record_cleared_entries(store, &stored.object, &object, &mut plan)?;
+        plan.add_result(key, format!("allows {}", summary(&ids)));
+        plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", summary(&ids)));
+    }
+    Ok(plan)
+}
+
+/// Stores at each end that the connections stay blocked. Without a `reason` it removes that decision.
+pub fn block_connections<S: StoreView>(
+    store: &S,
+    traffic: &RecordedTraffic,
+    connections: &[ConnectionRef],
+    reason: Option<&str>,
+) -> Result<Plan, S::Error> {
+    let (mut plan, mut changes) = (Plan::default(), Changes::default());
+    for calls in find(store, traffic, connections)? {
+        if calls.iter().all(|call| call.entries.is_empty()) {
+            let (client, server) = calls.first().map(Call::names).unwrap_or_default();
+            let message = format!("no proposal or policy blocks {client} -> {server}");
+            return Err(RequestError::new(
+                message,
+                advice!["remove its rules in ", Subcommand::Review],
+            )
+            .into());
+        }
+        for call in &calls {
+            for entry in &call.entries {
+                if entry.item.accepted != reason.is_some()
+                    && store.may_change(&entry.object.namespace)
+                {
+                    let object = changes.object(store, entry, call)?;
+                    *object = with_decision(store, object, entry, reason)?;
+                }
+            }
+        }
+    }
+    if changes.0.is_empty() {
+        plan.follow_ups.push(Level::Info.message("nothing to change"));
+    }
+    for (key, (object, ids)) in changes.0 {
+        let Some(stored) = store.find(&key) else { continue };
+        let (text, ids) =
+            (if reason.is_some() { "keeps" } else { "no longer keeps" }, summary(&ids));
+        let text = format!("{text} {ids} blocked");
+        let record = reason.map_or_else(|| text.clone(), |reason| format!("{text}: {reason}"));
+        plan.replace(store, stored, object, Verb::Acknowledge, record.replace('\n', " "));
+        plan.add_result(key, text);
+    }
+    Ok(plan)
+}
+
+/// Adds the rules for one entry to `object`.
+pub(crate) fn open<S: StoreView>(
+    store: &S,
+    index: &Index,
+    object: &mut Resource,
+    entry: &Entry,
+    by: AllowBy<'_>,
+    plan: &mut Plan,
+) -> Result<(), S::Error> {
+    if is_default_deny(object) {
+        let message = format!("a rule in the {} would be for all future workloads", entry.object);
+        let command = Subcommand::Promote.with([format!("namespace/{}", entry.object.namespace)]);
+        let hint = advice!["give the workload its own policies with ", command];
+        return Err(RequestError::new(message, hint).into());
+    }
+    if entry.listing == Listing::Missing {
+        object.uncovered_mut().push(entry.item.clone());
+    } else if !identifier::is_listed(object, &entry.item.id) {
+        // The rule for an earlier entry covers it.
+        return Ok(());
+    }
+    let by =
+        if by == AllowBy::Narrowest && entry.opening == Opening::Name { AllowBy::Name } else { by };
+    let read_index = || Ok(Some(index).filter(|index| !index.is_empty()));
+    *object = allow_entry(store, read_index, object, &entry.item.id, by, plan)?.object;
+    Ok(())
+}
+
+/// `object` with the decision that `entry` stays blocked for this `reason`, or without it.
+pub(crate) fn with_decision(
+    store: &impl StoreView,
+    object: &Resource,
+    entry: &Entry,
+    reason: Option<&str>,
+) -> Result<Resource, Refusal> {
+    let id = &entry.item.id;
+    if let (Listing::Violation(_), Some(policy)) = (entry.listing, object.as_policy()) {
+        let (author, time) = (store.author(), store.now());
+        let changed = match reason {
+            Some(reason) => {
+                let acknowledgement =
+                    Acknowledgement { reason, author: author.as_deref(), time: &time };
+                lifecycle::acknowledge(policy, id, &acknowledgement)
+            }
+            None => lifecycle::unacknowledge(policy, id),
+        };
+        return Ok(changed?.into());
+    }
+    let mut object = object.clone();
+    if entry.listing == Listing::Missing {
+        object.uncovered_mut().push(entry.item.clone());
+    }
+    let Some(item) = object.uncovered_mut().iter_mut().find(|item| item.id == *id) else {
+        return Ok(object);
+    };
+    item.accepted = false;
+    item.notes.retain(|note| !note.starts_with(REASON_NOTE));
+    let Some(reason) = reason else { return Ok(object) };
+    item.notes.push(format!("{REASON_NOTE}{reason}"));
+    lifecycle::accept_uncovered(&object, Selection::Ids(std::slice::from_ref(id)))
+}
+
+impl Changes {
+    /// The copy of the object of `entry`.
+    fn object(
+        &mut self,
+        store: &impl StoreView,
+        entry: &Entry,
+        call: &Call,
+    ) -> Result<&mut Resource, RequestError> {
+        let stored = store.find(&entry.object).ok_or_else(|| {
+            RequestError::new(format!("the {} is gone", entry.object), "repeat the command")
+        })?;
+        let copy = || (stored.object.clone(), Vec::new());
+        let (object, ids) = self.0.entry(entry.object.clone()).or_insert_with(copy);
+        if !ids.contains(&call.id()) {
+            ids.push(call.id());
+        }
+        Ok(object)
+    }
+}
+
+/// The calls of each connection, with an entry for each end that denies them.
+fn find(
+    store: &impl StoreView,
+    traffic: &RecordedTraffic,
+    connections: &[ConnectionRef],
+) -> Result<Vec<Vec<Call>>, RequestError> {
+    let index = &traffic.index;
+    let mut known = Calls::listed(store.objects().iter().map(|stored| &stored.object), index);
+    known.add_known(traffic);
+    let mut found: Vec<Vec<Call>> = Vec::new();
+    for connection in connections {
+        let mut calls = match connection {
+            ConnectionRef::Id(id) => find_id(store, &known, id)?,
+            ConnectionRef::Ends { client, server, transport } => {
+                let call = typed_call(store, index, [client, server], *transport)?;
+                vec![known.get_or_insert(call).clone()]
+            }
+        };
+        calls.retain(|call| found.iter().flatten().all(|other| other.id() != call.id()));
+        for call in &mut calls {
+            unlisted::add_entries(store, index, call);
+        }
+        if !calls.is_empty() {
+            found.push(calls);
+        }
+    }
+    Ok(found)
+}
+
+fn find_id(store: &impl StoreView, known: &Calls, id: &str) -> Result<Vec<Call>, RequestError> {
+    let mut found = known.find(id);
+    if found.len() > 1 {
+        return Err(identifier::ambiguous(id, &format!("{} connections have it", found.len())));
+    }
+    found.pop().ok_or_else(|| {
+        identifier::explain_missing(store, id).unwrap_or_else(|| {
+            let command = Subcommand::Promote.with(["namespace/NAME", "--protect", "--dry-run"]);
+            RequestError::new(
+                format!("no connection has the id {id:?}"),
+                advice![command, " shows the ids"],
+            )
+        })
+    })
+}
+
+fn typed_call(
+    store: &impl StoreView,
+    index: &Index,
+    [client, server]: [&EndpointPattern; 2],
+    (protocol, port): (Protocol, u16),
+) -> Result<Call, RequestError> {
+    let peer = |pattern: &EndpointPattern, direction| {
+        let peer = peer_of_pattern(pattern, direction, (protocol, port), index).ok_or_else(|| {
+            RequestError::new(
+                format!("no rule can be written for {pattern} at this end"),
+                "name a workload with its namespace, an address, a CIDR or apiserver; the client may also be world, and the server a domain name",
+            )
+        })?;
+        // A misspelled workload would get no rule, and the command would seem to succeed.
+        if workload_of(&peer).is_some() && unlisted::pods(store, index, &peer).is_empty() {
+            let hint = "check its name and namespace; in a folder, add --cluster-state";
+            return Err(RequestError::new(format!("the workload {pattern} is not known"), hint));
+        }
+        Ok(peer)
+    };
+    let (client, server) = (peer(client, Direction::Ingress)?, peer(server, Direction::Egress)?);
+    Ok(Call::new(client, server, render::protocol(protocol), Some(port)))
+}
+
+/// The command for the owner of an end that the user may not change.
+fn ask_owner(store: &impl StoreView, call: &Call) -> Option<crate::UserMessage> {
+    let ends = [&call.client, &call.server].into_iter().filter_map(workload_of);
+    let namespace = ends.map(|workload| workload.namespace).find(|name| !store.may_change(name))?;
+    let (client, server) = call.names();
+    let to = format!("{server}:{}", port_name(call.port, None, call.protocol));
+    let command = Subcommand::Allow.with(["--from", &client, "--to", &to]).in_namespace(&namespace);
+    let text = format!("you may not change the policies of {namespace}, which may deny it too");
+    Some(Level::Warning.message(text).with_hint(advice!["ask its owner to run ", command]))
+}
+
+/// Says what the rules for `opened` allow.
+fn describe(calls: &[Call], opened: &[&Entry], by: AllowBy<'_>) -> Option<String> {
+    let (client, server) = calls.first()?.names();
+    let ports = match calls {
+        [call] => port_name(call.port, None, call.protocol),
+        _ => pluralize(calls.len(), "port"),
+    };
+    if opened.is_empty() {
+        return Some(format!(
+            "nothing to change: no policy that you may change denies {client} -> {server} {ports}"
+        ));
+    }
+    let is_by_name = opened.iter().any(|entry| entry.opening == Opening::Name);
+    let manner = match by {
+        AllowBy::Any(_) if opened.iter().any(|entry| entry.opening == Opening::AnyCaller) => {
+            ", and so may every other caller".to_owned()
+        }
+        AllowBy::Any(_) => ", with all public addresses at that end".to_owned(),
+        AllowBy::Networks(networks) => {
+            let networks: Vec<_> = networks.iter().map(ToString::to_string).collect();
+            format!(", with all of {} at that end", networks.join(" and "))
+        }
+        AllowBy::Name => ", wherever that name points".to_owned(),
+        AllowBy::Narrowest if is_by_name => ", wherever that name points".to_owned(),
+        AllowBy::Narrowest if opened.iter().any(|entry| entry.opening == Opening::Port) => {
+            ", and so may every other client".to_owned()
+        }
+        AllowBy::Narrowest | AllowBy::Addresses | AllowBy::Peer => String::new(),
+    };
+    Some(format!("{client} may now call {server} on {ports}{manner}"))
+}
+
+fn summary(ids: &[String]) -> String {
+    netenf_learn::wording::list_some(ids, 5)
+}

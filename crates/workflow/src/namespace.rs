@@ -1,0 +1,314 @@
+//! Monitors, protects and confirms both directions of every workload of a namespace.
+//!
+//! A namespace has safe defaults that single policies cannot get without breaking scripts: each
+//! doubtful connection needs a decision, and advice to do something first stops the command.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::coverage::with_gaps_of_namespace;
+use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::Mode;
+use netenf_learn::wording::list_some;
+use netenf_proposals::advice;
+use netenf_proposals::lifecycle::{self, Change, DenyAll, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::text::{Subcommand, pluralize};
+
+use crate::allow::AllowBy;
+use crate::call::{Calls, Connection, Opening};
+use crate::connection::{open, with_decision};
+use crate::default_deny::{self, is_default_deny};
+use crate::message::{Level, RequestError};
+use crate::plan::Plan;
+use crate::promote::{PromoteRequest, promote};
+use crate::store_view::StoreView;
+
+mod missing_policy;
+
+use missing_policy::MissingPolicies;
+
+/// Why the other end of a connection is marked as decided too.
+const DECIDED_ELSEWHERE: &str = "decided at the other end";
+
+/// The changes to a namespace, and what stands in their way.
+#[derive(Debug, Default)]
+pub struct NamespacePlan {
+    /// The changes and the checks. Nothing is protected or confirmed while a check fails.
+    pub plan: Plan,
+    /// The connections that are or would be blocked, and that nobody has decided.
+    pub undecided: Vec<Connection>,
+    /// The seconds of traffic that are missing before all policies may protect.
+    pub missing_time: i64,
+}
+
+/// Promotes the proposals of a namespace to monitor mode, and creates the policies that it lacks.
+pub fn monitor_namespace<S: StoreView>(
+    store: &S,
+    namespace: &str,
+    request: &PromoteRequest,
+    traffic: &RecordedTraffic,
+) -> Result<NamespacePlan, S::Error> {
+    let stored = objects_of(store, namespace);
+    let MissingPolicies { mut policies, warnings } =
+        MissingPolicies::find(store, traffic, namespace)?;
+    let mut proposals = stored.clone();
+    proposals.retain(|stored| stored.object.as_proposal().is_some());
+    let mut plan = if proposals.is_empty() {
+        Plan::default()
+    } else {
+        let request = PromoteRequest { is_by_name: false, ..request.clone() };
+        promote(store, &proposals, &request, || store.traffic())?
+    };
+    plan.warnings.extend(warnings);
+    let mut present: Vec<Resource> = plan.objects().cloned().collect();
+    present.extend(
+        stored
+            .iter()
+            .map(|stored| &stored.object)
+            .filter(|object| object.as_policy().is_some())
+            .cloned(),
+    );
+    add_recorded_rules(store, traffic, &present, &mut policies)?;
+    let all: Vec<&Resource> = present.iter().chain(&policies).collect();
+    let undecided = Calls::denied_by(&all, store.objects(), traffic)
+        .undecided(|key| key.namespace == namespace);
+    let missing_time = missing_time(traffic, &all, &request.requirements);
+    for mut policy in policies {
+        if store.is_cluster() {
+            // Only the agent writes the status of a policy.
+            policy = policy.as_policy().map_or(policy.clone(), |policy| {
+                netenf_api::WorkloadNetworkPolicy { status: None, ..policy.clone() }.into()
+            });
+        }
+        plan.add_result(policy.key(), "created (monitor)");
+        plan.record(store, policy.clone(), Verb::Promote, "to monitor");
+        plan.operations.push(Change::Create(policy));
+    }
+    Ok(NamespacePlan { plan, undecided, missing_time })
+}
+
+/// Switches all policies of a namespace to protect mode, or none.
+pub fn protect_namespace<S: StoreView>(
+    store: &S,
+    namespace: &str,
+    request: &PromoteRequest,
+    traffic: &RecordedTraffic,
+) -> Result<NamespacePlan, S::Error> {
+    let stored = objects_of(store, namespace);
+    let missing = MissingPolicies::find(store, traffic, namespace)?;
+    require_monitored(store, namespace, &stored, &missing.policies)?;
+    request.check_ids(&stored)?;
+    let request = PromoteRequest { deny_all: DenyAll::Accept, ..request.clone() };
+    let (mut promotions, mut protecting) = (Vec::new(), Vec::new());
+    for stored in &stored {
+        match stored.object.mode() {
+            Some(Mode::Monitor) => promotions.push(request.promotion(store, stored)?),
+            Some(Mode::Protect) => protecting.push(&stored.object),
+            None => {}
+        }
+    }
+    let objects = promotions.iter().map(|promotion| &promotion.object);
+    let all: Vec<&Resource> = objects.chain(protecting.iter().copied()).collect();
+    let calls = Calls::denied_by(&all, store.objects(), traffic);
+    for call in calls.iter().filter(|call| call.is_blocked_on_purpose()) {
+        for entry in call.entries.iter().filter(|entry| !entry.item.accepted) {
+            let Some(promotion) =
+                promotions.iter_mut().find(|own| own.object.key() == entry.object)
+            else {
+                continue;
+            };
+            for object in [&mut promotion.object, &mut promotion.policy] {
+                *object = with_decision(store, object, entry, Some(DECIDED_ELSEWHERE))?;
+            }
+        }
+    }
+
+    let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
+    let watched: Vec<Resource> = promotions
+        .iter()
+        .map(|promotion| with_gaps_of_namespace(&promotion.object, &neighbors))
+        .collect();
+    let pairs: Vec<_> =
+        watched.iter().zip(promotions.iter().map(|promotion| &promotion.policy)).collect();
+    let (checks, notes) = request.run_preflight((store, store.objects()), traffic, &pairs);
+    let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
+    for (object, mut checks) in watched.iter().zip(checks) {
+        make_strict(&mut checks, &neighbors, &request.requirements);
+        plan.checks.push((object.key(), checks));
+    }
+    preflight::merge_restart_hints(
+        watched.iter().zip(plan.checks.iter_mut().map(|(_, checks)| checks)),
+    );
+    let undecided = calls.undecided(|key| key.namespace == namespace);
+    if undecided.is_empty() && !plan.has_errors() {
+        for promotion in promotions {
+            plan.add_result(promotion.policy.key(), "promoted (protect)");
+            plan.replace(store, promotion.stored, promotion.policy, Verb::Promote, "to protect");
+        }
+        if request.adds_default_deny {
+            default_deny::plan(store, &stored, traffic, true, &mut plan);
+        }
+    }
+    let missing_time =
+        missing_time(traffic, &watched.iter().collect::<Vec<_>>(), &request.requirements);
+    Ok(NamespacePlan { plan, undecided, missing_time })
+}
+
+/// Ends the trial of a namespace, unless it has blocked an undecided connection or was not watched.
+pub fn confirm_namespace(
+    store: &impl StoreView,
+    namespace: &str,
+    traffic: &RecordedTraffic,
+) -> Result<NamespacePlan, RequestError> {
+    let mut stored = objects_of(store, namespace);
+    let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
+    let objects = store.objects().iter().map(|stored| &stored.object);
+    let undecided =
+        Calls::listed(objects, &traffic.index).undecided(|key| key.namespace == namespace);
+    stored.retain(|stored| stored.object.as_policy().is_some());
+    let mut checks = Vec::new();
+    for stored in stored.iter().filter(|stored| lifecycle::has_time_limit(&stored.object)) {
+        let object = with_gaps_of_namespace(&stored.object, &neighbors);
+        let (coverage, source) = (traffic.coverage_of(&object), traffic.source.as_ref());
+        let mut silent = preflight::find_blind_spots(&traffic.index, &object, &coverage, source);
+        silent.retain(|check| check.name == CheckName::Source);
+        for check in &mut silent {
+            let anyway = Subcommand::Confirm.with(["--all"]).in_namespace(namespace);
+            check.hint = Some(advice![
+                "see why with ",
+                Subcommand::Status,
+                "; ",
+                anyway,
+                " confirms anyway"
+            ]);
+        }
+        checks.push((object.key(), silent));
+    }
+    let mut plan = Plan { checks, ..Plan::default() };
+    if undecided.is_empty() && !plan.has_errors() {
+        if stored.iter().all(|stored| stored.object.mode() != Some(Mode::Protect)) {
+            let command =
+                Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+            return Err(RequestError::new(
+                format!("no policy of {namespace} is in protect mode; its trial may have ended"),
+                advice!["start one with ", command],
+            ));
+        }
+        plan = crate::confirm(store, &stored)?;
+        let monitoring = stored.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
+        let names: Vec<String> = monitoring.map(|stored| stored.object.key().name).collect();
+        if !names.is_empty() {
+            let text = format!("in monitor mode, and so still open: {}", list_some(names, 5));
+            plan.warnings.push(Level::Warning.message(text));
+        }
+    }
+    Ok(NamespacePlan { plan, undecided, missing_time: 0 })
+}
+
+/// The proposals and policies of the namespace's present workloads.
+fn objects_of<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored> {
+    let is_selected = |stored: &&Stored| {
+        let object = &stored.object;
+        let ResourceKey { namespace: own, .. } = &object.key();
+        // An interrupted promotion leaves its proposal until the agent removes it.
+        let is_replaced =
+            object.as_proposal().is_some() && store.find(&object.key().counterpart()).is_some();
+        own == namespace && !is_default_deny(object) && !object.is_ignored() && !is_replaced
+    };
+    store.objects().iter().filter(is_selected).collect()
+}
+
+/// Fails unless every workload and direction has a policy.
+fn require_monitored(
+    store: &impl StoreView,
+    namespace: &str,
+    stored: &[&Stored],
+    missing: &[Resource],
+) -> Result<(), RequestError> {
+    let objects = stored.iter().map(|stored| &stored.object);
+    let unmonitored = objects.filter(|object| object.as_proposal().is_some()).chain(missing);
+    let names: BTreeSet<String> = unmonitored.map(|object| object.key().name).collect();
+    if names.is_empty() {
+        return Ok(());
+    }
+    let command = Subcommand::Promote.with([format!("namespace/{namespace}")]);
+    let wait = if store.is_cluster() { ", and let the agent watch them" } else { "" };
+    Err(RequestError::new(
+        format!(
+            "namespace {namespace} has {} without a monitoring policy: {}",
+            pluralize(names.len(), "direction"),
+            list_some(names, 3)
+        ),
+        advice!["run ", command, format!(" first{wait}")],
+    ))
+}
+
+/// Gives the `new` policies the rules for the recorded calls between pods that no `present` policy
+/// denies. Learning would have added them, if it had proposals for these workloads.
+fn add_recorded_rules<S: StoreView>(
+    store: &S,
+    traffic: &RecordedTraffic,
+    present: &[Resource],
+    new: &mut [Resource],
+) -> Result<(), S::Error> {
+    if new.is_empty() {
+        return Ok(());
+    }
+    let all: Vec<&Resource> = present.iter().chain(&*new).collect();
+    let calls = Calls::denied_by(&all, store.objects(), traffic);
+    let keys: Vec<ResourceKey> = new.iter().map(Resource::key).collect();
+    for call in calls.iter() {
+        let is_learnable = call.entries.iter().all(|entry| {
+            keys.contains(&entry.object)
+                && entry.item.count > 0
+                && entry.item.selector.is_some()
+                && entry.opening == Opening::Narrowest
+        });
+        for entry in call.entries.iter().filter(|_| is_learnable) {
+            let Some(policy) = new.iter_mut().find(|policy| policy.key() == entry.object) else {
+                continue;
+            };
+            open(store, &traffic.index, policy, entry, AllowBy::Narrowest, &mut Plan::default())?;
+        }
+    }
+    Ok(())
+}
+
+/// Lets the checks fail that only warn for single policies.
+fn make_strict(checks: &mut Vec<Check>, neighbors: &[&Resource], requirements: &Requirements) {
+    let has_flows = |object: &&Resource| {
+        object.learned_period().0.is_some()
+            || object.listed_violations().next().is_some()
+            || object.evidence().iter().any(|rule| rule.count > 0)
+    };
+    if !neighbors.iter().any(has_flows) {
+        checks.push(Check {
+            name: CheckName::Source,
+            result: CheckResult::Fail,
+            message: "no flow of the namespace was recorded, so its silence shows nothing"
+                .to_owned(),
+            hint: Some(advice!["learn its flows"].or_accept(CheckName::Source.as_str())),
+            details: Vec::new(),
+        });
+    }
+    for check in &mut *checks {
+        if (check.name, check.result) == (CheckName::Restart, CheckResult::Warn) {
+            check.result = CheckResult::Fail;
+        }
+    }
+    preflight::accept_failures(checks, requirements);
+}
+
+/// How much longer the policy with the shortest window has to be watched.
+fn missing_time(
+    traffic: &RecordedTraffic,
+    policies: &[&Resource],
+    requirements: &Requirements,
+) -> i64 {
+    let monitoring = policies.iter().filter(|policy| policy.mode() == Some(Mode::Monitor));
+    let windows = monitoring.map(|policy| {
+        let time = traffic.timeline.time_of(&with_gaps_of_namespace(policy, policies));
+        time.window().unwrap_or_default()
+    });
+    windows.min().map_or(0, |shortest| (requirements.min_window - shortest).max(0))
+}
