@@ -6507,7 +6507,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
                     return 0
                     ;;
                 --accept-uncovered)
@@ -6744,7 +6744,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)

@@ -911,7 +911,8 @@ unattributed\t''
 source\t''
 restart\t''
 unverified\t''
-clients\t''"
+clients\t''
+unread\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
@@ -1246,7 +1247,8 @@ unattributed\t''
 source\t''
 restart\t''
 unverified\t''
-clients\t''"
+clients\t''
+unread\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F

@@ -76,8 +76,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?;
         let (traffic, reason) =
             (session.expected_traffic(&args.objects.state(), &store)?, args.reason.as_deref());
-        let plan = netenf_workflow::block_connections(&session, &traffic, &connections, reason)?;
-        return Ok(session.await_agent_quietly(global, session.execute(global, plan)?)?.0);
+        let mut plan =
+            netenf_workflow::block_connections(&session, &traffic, &connections, reason)?;
+        if args.output.is_none() {
+            return session.execute_for_connections(global, plan);
+        }
+        let exit = session.write_plan(&mut plan)?;
+        print(&args.ids.iter().map(|id| output::escaped_line(id) + "\n").collect::<String>())?;
+        return Ok(session.await_agent_quietly(global, exit)?.0);
     }
     // An ID needs no namespace, so that of the context only limits --all.
     let global = if args.ids.is_empty() { &store } else { global };

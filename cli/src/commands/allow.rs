@@ -94,7 +94,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         if args.dry_run.mode.is_some() {
             session.add_diffs(&mut plan)?;
         }
-        return Ok(session.await_agent_quietly(global, session.execute(global, plan)?)?.0);
+        return session.execute_for_connections(global, plan);
     }
     let mut plan = netenf_workflow::allow(&session, &args.ids, global.selected_namespace(), by)?;
     session.add_diffs(&mut plan)?;

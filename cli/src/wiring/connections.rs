@@ -77,10 +77,10 @@ impl Undecided<'_> {
         for connection in self.connections.iter().take(MAX_SHOWN) {
             lines.push(format!("  {}  {connection}: {}", connection.id, connection.evidence()));
             let next = match self.allow_command(connection) {
-                Some(command) => format!("allow {}: {command}", describe(connection.opening())),
+                Some(command) => format!("allow {}: {command}", connection.opening().scope()),
                 None => format!(
                     "{}: {}",
-                    describe(connection.opening()),
+                    connection.opening().scope(),
                     self.ack_command(&connection.id)
                 ),
             };
@@ -115,11 +115,8 @@ impl Undecided<'_> {
             output::report(&escaped_line(&format!("({number}/{count}) {connection}: {evidence}")));
             let opening = connection.opening();
             let can_allow = !matches!(opening, Opening::Network | Opening::Impossible(_));
-            let allow = if can_allow {
-                format!("[a] allow {}, ", describe(opening))
-            } else {
-                String::new()
-            };
+            let allow =
+                if can_allow { format!("[a] allow {}, ", opening.scope()) } else { String::new() };
             let question = format!("  {allow}[b] keep it blocked, [s] skip?");
             let chosen = loop {
                 match output::ask(&question)?.as_deref() {
@@ -141,12 +138,7 @@ impl Undecided<'_> {
     }
 
     fn allow_command(&self, connection: &Connection) -> Option<String> {
-        let flags: &[&str] = match connection.opening() {
-            Opening::Narrowest | Opening::Name | Opening::Port => &[],
-            Opening::Any | Opening::AnyCaller => &["--any"],
-            Opening::Network => &["--cidr", "NETWORK"],
-            Opening::Impossible(_) => return None,
-        };
+        let flags = connection.opening().flags()?;
         Some(self.line(Subcommand::Allow.with([&connection.id]).with(flags)))
     }
 
@@ -207,16 +199,5 @@ pub(crate) fn parse_ids(ids: &[String]) -> Result<Option<Vec<ConnectionRef>>, Co
             .with_hint(
                 "run the command once for those that begin with c, and once for the others",
             )),
-    }
-}
-
-fn describe(opening: &Opening) -> &str {
-    match opening {
-        Opening::Narrowest => "it",
-        Opening::Name => "it by its name",
-        Opening::Port | Opening::AnyCaller => "the port for everyone",
-        Opening::Any => "it with all public addresses",
-        Opening::Network => "the network that it is in",
-        Opening::Impossible(advice) => advice,
     }
 }

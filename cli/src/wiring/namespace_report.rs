@@ -10,7 +10,8 @@ use crate::output::{self, escaped_line, list_some, print};
 /// The most policies and details that one check names.
 const MAX_NAMED: usize = 3;
 
-const HEADINGS: [&str; 3] = ["Not watched", "Other checks that fail", "Warnings"];
+const HEADINGS: [&str; 3] =
+    ["Not watched", "Other checks that fail", "Warnings, which stop nothing"];
 
 /// The checks of several policies with the same name and result.
 struct Group<'a> {
@@ -44,7 +45,11 @@ pub(crate) fn print_checks(result: &NamespacePlan) -> Result<(), CommandError> {
     let heading_of = |group: &Group<'_>| match (group.first.result, group.first.name) {
         (
             CheckResult::Fail,
-            CheckName::Window | CheckName::Quiet | CheckName::Source | CheckName::Restart,
+            CheckName::Window
+            | CheckName::Quiet
+            | CheckName::Source
+            | CheckName::Restart
+            | CheckName::Unread,
         ) => HEADINGS[0],
         (CheckResult::Fail, _) => HEADINGS[1],
         (_, _) => HEADINGS[2],

@@ -20,10 +20,19 @@ fn monitored() -> Environment {
     environment
 }
 
+/// The shop of a real network's recording in monitor mode.
+fn monitored_network(network: &str) -> Environment {
+    let environment = Environment::with_testdata(&format!("real/{network}"));
+    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+    environment.run_ok(MONITOR);
+    environment
+}
+
 /// The rows that the preflight of `command` lists.
 fn undecided(environment: &Environment, command: &str) -> Vec<Value> {
     let run = environment.run(&format!("{command} --dry-run -o json"));
-    let report: Value = run.stdout.parse().unwrap_or_else(|_| panic!("{run}"));
+    assert!(!run.stdout.is_empty(), "{run}");
+    let report: Value = run.stdout.parse().unwrap();
     report["connections"].as_array().unwrap().clone()
 }
 
@@ -169,12 +178,18 @@ fn a_scan_is_one_row() {
     let rows = undecided(&environment, PROTECT);
     let scans: Vec<_> = rows.iter().filter(|row| row["server"] == "shop/statefulset/db").collect();
     assert_eq!(scans.len(), 1, "{rows:#?}");
+    assert_eq!(scans[0]["allow"], Value::Null);
+    let refused =
+        environment.run(&format!("allow {} --dir policies", scans[0]["id"].as_str().unwrap()));
+    assert!(refused.code == 1 && refused.stderr.contains("as a scan does"), "{refused}");
     run_printed(&environment, &scans[0]["ack"]);
     assert_eq!(undecided(&environment, PROTECT).len(), rows.len() - 1);
 }
 
 #[rstest]
 #[case::no_namespace("promote namespace/none", 1, "no workload of namespace none is known")]
+#[case::dns("promote namespace/kube-system", 1, "is not closed as a whole")]
+#[case::recheck("promote namespace/shop --protect --recheck", 2, "is for single policies")]
 #[case::with_workload("promote namespace/shop deploy/web", 2, "give it alone")]
 #[case::one_direction("promote namespace/shop --direction egress", 2, "give it alone")]
 #[case::unmonitored(
@@ -208,9 +223,7 @@ fn a_wrong_command_changes_nothing(
 #[case::node_of_the_api_server("172.30.0.1:10250", "node/node-1")]
 #[case::node_port("172.30.0.2:30080", "nodeport/shop/web")]
 fn an_address_of_the_cluster_is_no_outside_server(#[case] address: &str, #[case] name: &str) {
-    let environment = Environment::with_testdata("real/cilium");
-    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
-    environment.run_ok(MONITOR);
+    let environment = monitored_network("cilium");
     let rows = undecided(&environment, PROTECT);
     assert!(
         rows.iter().all(|row| !row["server"].as_str().unwrap().contains("172.30.")),
@@ -224,11 +237,58 @@ fn an_address_of_the_cluster_is_no_outside_server(#[case] address: &str, #[case]
     assert_eq!(run.stdout.parse::<Value>().unwrap()["egress"]["verdict"], "allow", "{run}");
 }
 
+#[rstest]
+fn an_allowed_connection_is_not_reported_as_kept_blocked(
+    #[values("cilium", "calico", "istio")] network: &str,
+) {
+    let environment = monitored_network(network);
+    let rows = undecided(&environment, PROTECT);
+    let is_complete =
+        |row: &&Value| row["allow"].as_str().is_some_and(|command| !command.contains("NETWORK"));
+    for row in rows.iter().rev().filter(is_complete).take(3) {
+        run_printed(&environment, &row["allow"]);
+        let run = environment
+            .run(&format!("ack {} --reason late --dir policies", row["id"].as_str().unwrap()));
+        assert_eq!(run.code, 1, "{row}\n{run}");
+    }
+}
+
+#[rstest]
+#[case::node("cilium", "scraper -> node/node-1 10250", "allow it for all nodes:")]
+#[case::node_port("cilium", "scraper -> nodeport/shop/web", "allow the port at every address:")]
+#[case::replicas("cilium", "statefulset/db -> shop/statefulset/db 5432", "allow it:")]
+#[case::caller_in_the_mesh("istio", "deployment/api -> shop/statefulset/db 5432", "allow it:")]
+fn a_row_says_how_wide_its_rule_is(#[case] network: &str, #[case] row: &str, #[case] advice: &str) {
+    let printed = monitored_network(network).run(PROTECT).stdout;
+    let next = printed.lines().skip_while(|line| !line.contains(row)).nth(1);
+    assert!(next.is_some_and(|line| line.contains(advice)), "{printed}");
+}
+
+#[test]
+fn a_suspended_namespace_is_not_reported_as_protected() {
+    let environment = monitored();
+    for row in undecided(&environment, PROTECT) {
+        run_printed(&environment, &row["ack"]);
+    }
+    environment.run_ok(PROTECT);
+    environment.run_ok("demote namespace/shop --suspend --dir policies");
+    let run = environment.run(PROTECT);
+    let resume = "promote namespace/shop --resume --dir policies";
+    assert!(run.code == 1 && run.stderr.contains(resume), "{run}");
+    environment.run_ok(resume);
+    environment.run_ok(PROTECT);
+}
+
+#[test]
+fn the_port_of_a_service_is_refused_for_that_of_its_pods() {
+    let command = "allow --from sts/db --to deploy/api:80 -n shop --dir policies";
+    let run = monitored_network("cilium").run(command);
+    assert!(run.code == 1 && run.stderr.contains("give the port 8080"), "{run}");
+}
+
 #[test]
 fn one_command_restarts_all_pods_whose_connections_are_older_than_the_flows() {
-    let environment = Environment::with_testdata("real/cilium");
-    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
-    environment.run_ok(MONITOR);
+    let environment = monitored_network("cilium");
     let printed = environment.run(PROTECT).stdout;
     assert_eq!(printed.matches("kubectl rollout restart").count(), 1, "{printed}");
     assert!(printed.contains("deployment/worker statefulset/db -n shop"), "{printed}");
@@ -239,9 +299,7 @@ fn the_printed_commands_decide_every_connection_of_a_real_network(
     #[values("cilium", "calico", "calico-vxlan", "istio")] network: &str,
     #[values("allow", "ack")] decision: &str,
 ) {
-    let environment = Environment::with_testdata(&format!("real/{network}"));
-    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
-    environment.run_ok(MONITOR);
+    let environment = monitored_network(network);
     let rows = undecided(&environment, PROTECT);
     assert!(!rows.is_empty());
     for row in &rows {

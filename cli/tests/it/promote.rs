@@ -466,7 +466,7 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients]
+      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients, unread]
 
       tip: a similar value exists: 'unverified'
 

@@ -96,7 +96,7 @@ fn an_object_that_cannot_be_read_fails_the_preflight(#[case] rest: &str) {
     environment.write("objects.yaml", environment.read("objects.yaml") + rest);
     let run = environment.run(PROTECT);
     assert!(run.code == 1 && run.stdout.contains("objects that could not be read: 1"), "{run}");
-    environment.run_ok(&format!("{PROTECT} --accept unseen"));
+    environment.run_ok(&format!("{PROTECT} --accept unread"));
 }
 
 #[test]

@@ -12,6 +12,7 @@ use netenf_analysis::preflight::{Outlook, end_name, find_uncovered, is_listed_pe
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::{Direction, Mode, PeerRef, Protocol, Violation};
 use netenf_learn::name::short_hash;
+use netenf_learn::wording::list_some;
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored, is_id_match};
@@ -26,6 +27,9 @@ pub(crate) use entry::{Entry, Listing};
 
 /// With this many ports between a client and a server, all of them are one connection.
 const PORTS_OF_SCAN: usize = 10;
+
+/// Nobody can review all ports of a scan, so one command never opens them.
+pub(crate) const ADVICE_FOR_SCAN: &str = "allow each needed port with --from and --to";
 
 /// What a person is asked about: one port between a client and a server, or all ports of a scan.
 #[derive(Debug, Clone, PartialEq)]
@@ -64,11 +68,14 @@ impl Connection {
         text.starts_with('c')
     }
 
-    /// The port and the protocol, or the number of ports.
+    /// The port and the protocol, or the number of ports and the first ones.
     pub fn ports(&self) -> String {
         match &self.calls[..] {
             [call] => port_name(call.port, None, call.protocol),
-            calls => pluralize(calls.len(), "port"),
+            calls => {
+                let names = calls.iter().map(|call| port_name(call.port, None, call.protocol));
+                format!("{} ({})", pluralize(calls.len(), "port"), list_some(names, 3))
+            }
         }
     }
 
@@ -98,8 +105,11 @@ impl Connection {
     }
 
     /// The narrowest way to allow it that works at each end.
-    pub fn opening(&self) -> &Opening {
-        self.entries().map(|entry| &entry.opening).max().unwrap_or(&Opening::Narrowest)
+    pub fn opening(&self) -> Opening {
+        if self.calls.len() > 1 {
+            return Opening::Impossible(format!("{ADVICE_FOR_SCAN}. To keep the others blocked"));
+        }
+        self.entries().map(|entry| &entry.opening).max().cloned().unwrap_or(Opening::Narrowest)
     }
 
     /// Whether this proposal or policy denies it.

@@ -1,6 +1,6 @@
 //! The two decisions about a connection. Each changes the policies at both of its ends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::fit::workload_of;
@@ -8,15 +8,15 @@ use netenf_analysis::preflight::peer_of_pattern;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Direction;
 use netenf_objects::Index;
-use netenf_policy::Protocol;
+use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{
     self, Acknowledgement, Refusal, Resource, ResourceKey, Selection, Verb,
 };
-use netenf_proposals::text::{Subcommand, pluralize, port_name};
+use netenf_proposals::text::{Subcommand, port_name};
 use netenf_proposals::{advice, render};
 
 use crate::allow::{AllowBy, allow_entry, check_enforceable};
-use crate::call::{Call, Calls, Entry, Listing, Opening};
+use crate::call::{self, Call, Calls, Entry, Listing, Opening};
 use crate::decide::record_cleared_entries;
 use crate::default_deny::is_default_deny;
 use crate::identifier;
@@ -57,27 +57,24 @@ pub fn allow_connections<S: StoreView>(
     by: AllowBy<'_>,
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut changes) = (Plan::default(), Changes::default());
-    for mut calls in find(store, traffic, connections)? {
-        // A scan also stands for the ports that were decided one by one.
-        if calls.len() > 1 {
-            calls.retain(|call| !call.is_blocked_on_purpose());
-        }
+    for calls in find(store, traffic, connections)? {
+        let [call] = &calls[..] else {
+            let (client, server) = calls[0].names();
+            let message = format!("{client} -> {server} has {} ports, as a scan does", calls.len());
+            return Err(RequestError::new(message, call::ADVICE_FOR_SCAN).into());
+        };
         let mut opened = Vec::new();
-        for call in &calls {
-            for entry in &call.entries {
-                if !store.may_change(&entry.object.namespace) {
-                    continue;
-                }
-                let object = changes.object(store, entry, call)?;
-                open(store, &traffic.index, object, entry, by, &mut plan)?;
-                if by == AllowBy::Narrowest {
-                    unlisted::require_allowed(store, &traffic.index, object, call)?;
-                }
-                opened.push(entry);
+        for entry in call.entries.iter().filter(|entry| store.may_change(&entry.object.namespace)) {
+            require_choice(call, entry, by)?;
+            let object = changes.object(store, entry, call)?;
+            open(store, &traffic.index, object, entry, by, &mut plan)?;
+            if by == AllowBy::Narrowest {
+                unlisted::require_allowed(store, &traffic.index, object, call)?;
             }
-            plan.warnings.extend(ask_owner(store, call));
+            opened.push(entry);
         }
-        plan.follow_ups.extend(describe(&calls, &opened, by).map(|text| Level::Info.message(text)));
+        plan.warnings.extend(ask_owner(store, call));
+        plan.follow_ups.push(Level::Info.message(describe(call, &opened, by)));
     }
     for (key, (object, ids)) in changes.0 {
         let Some(stored) = store.find(&key) else { continue };
@@ -97,7 +94,8 @@ pub fn block_connections<S: StoreView>(
     reason: Option<&str>,
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut changes) = (Plan::default(), Changes::default());
-    for calls in find(store, traffic, connections)? {
+    for mut calls in find(store, traffic, connections)? {
+        unlisted::retain_denying(store, traffic, &mut calls);
         if calls.iter().all(|call| call.entries.is_empty()) {
             let (client, server) = calls.first().map(Call::names).unwrap_or_default();
             let message = format!("no proposal or policy blocks {client} -> {server}");
@@ -224,7 +222,7 @@ fn find(
     let index = &traffic.index;
     let mut known = Calls::listed(store.objects().iter().map(|stored| &stored.object), index);
     known.add_known(traffic);
-    let mut found: Vec<Vec<Call>> = Vec::new();
+    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
     for connection in connections {
         let mut calls = match connection {
             ConnectionRef::Id(id) => find_id(store, &known, id)?,
@@ -233,7 +231,7 @@ fn find(
                 vec![known.get_or_insert(call).clone()]
             }
         };
-        calls.retain(|call| found.iter().flatten().all(|other| other.id() != call.id()));
+        calls.retain(|call| seen.insert(call.id()));
         for call in &mut calls {
             unlisted::add_entries(store, index, call);
         }
@@ -281,7 +279,40 @@ fn typed_call(
         Ok(peer)
     };
     let (client, server) = (peer(client, Direction::Ingress)?, peer(server, Direction::Egress)?);
+    refuse_service_port(index, &unlisted::pods(store, index, &server), (protocol, port))?;
     Ok(Call::new(client, server, render::protocol(protocol), Some(port)))
+}
+
+/// Fails for a port that only the Service in front of the `servers` has. Policies see that of the pods.
+fn refuse_service_port(
+    index: &Index,
+    servers: &[Endpoint],
+    (protocol, port): (Protocol, u16),
+) -> Result<(), RequestError> {
+    let Some(pod) = servers.first().and_then(Endpoint::as_pod) else { return Ok(()) };
+    let services: Vec<_> = index.service_ports(pod, protocol).collect();
+    let is_own = pod.ports.iter().any(|own| (own.protocol, own.number) == (protocol, port))
+        || services.iter().any(|(.., target)| *target == port);
+    match services.iter().find(|(_, own, _)| *own == port) {
+        Some((name, _, target)) if !is_own => Err(RequestError::new(
+            format!("{port} is the port of the Service {name}, whose pods listen on {target}"),
+            format!("give the port {target} in --to"),
+        )),
+        _ => Ok(()),
+    }
+}
+
+/// Fails if the user has to say how wide the rule may be.
+fn require_choice(call: &Call, entry: &Entry, by: AllowBy<'_>) -> Result<(), RequestError> {
+    let flags = entry.opening.flags().unwrap_or_default();
+    if by != AllowBy::Narrowest || flags.is_empty() {
+        return Ok(());
+    }
+    let (client, server) = call.names();
+    Err(RequestError::new(
+        format!("the {} cannot name the peer of {client} -> {server} alone", entry.object),
+        format!("to allow {}, repeat the command with {}", entry.opening.scope(), flags.join(" ")),
+    ))
 }
 
 /// The command for the owner of an end that the user may not change.
@@ -296,35 +327,28 @@ fn ask_owner(store: &impl StoreView, call: &Call) -> Option<crate::UserMessage> 
 }
 
 /// Says what the rules for `opened` allow.
-fn describe(calls: &[Call], opened: &[&Entry], by: AllowBy<'_>) -> Option<String> {
-    let (client, server) = calls.first()?.names();
-    let ports = match calls {
-        [call] => port_name(call.port, None, call.protocol),
-        _ => pluralize(calls.len(), "port"),
+fn describe(call: &Call, opened: &[&Entry], by: AllowBy<'_>) -> String {
+    let ((client, server), port) = (call.names(), port_name(call.port, None, call.protocol));
+    let Some(widest) = opened.iter().map(|entry| &entry.opening).max() else {
+        return format!(
+            "nothing to change: no policy that you may change denies {client} -> {server} {port}"
+        );
     };
-    if opened.is_empty() {
-        return Some(format!(
-            "nothing to change: no policy that you may change denies {client} -> {server} {ports}"
-        ));
-    }
-    let is_by_name = opened.iter().any(|entry| entry.opening == Opening::Name);
-    let manner = match by {
-        AllowBy::Any(_) if opened.iter().any(|entry| entry.opening == Opening::AnyCaller) => {
-            ", and so may every other caller".to_owned()
-        }
-        AllowBy::Any(_) => ", with all public addresses at that end".to_owned(),
-        AllowBy::Networks(networks) => {
+    let manner = match (by, widest) {
+        (AllowBy::Networks(networks), _) => {
             let networks: Vec<_> = networks.iter().map(ToString::to_string).collect();
-            format!(", with all of {} at that end", networks.join(" and "))
+            &format!(", with all of {} at that end", networks.join(" and "))
         }
-        AllowBy::Name => ", wherever that name points".to_owned(),
-        AllowBy::Narrowest if is_by_name => ", wherever that name points".to_owned(),
-        AllowBy::Narrowest if opened.iter().any(|entry| entry.opening == Opening::Port) => {
-            ", and so may every other client".to_owned()
+        (AllowBy::Any(_), Opening::AnyCaller) | (AllowBy::Narrowest, Opening::Port) => {
+            ", and so may every other client"
         }
-        AllowBy::Narrowest | AllowBy::Addresses | AllowBy::Peer => String::new(),
+        (AllowBy::Any(_), _) => ", with all public addresses at that end",
+        (AllowBy::Name, _) | (AllowBy::Narrowest, Opening::Name) => ", wherever that name points",
+        (AllowBy::Narrowest, Opening::Nodes) => ", with all nodes at that end",
+        (AllowBy::Narrowest, Opening::AnyAddress) => ", and every other address on that port",
+        (AllowBy::Narrowest | AllowBy::Addresses | AllowBy::Peer, _) => "",
     };
-    Some(format!("{client} may now call {server} on {ports}{manner}"))
+    format!("{client} may now call {server} on {port}{manner}")
 }
 
 fn summary(ids: &[String]) -> String {

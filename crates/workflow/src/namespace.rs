@@ -8,8 +8,10 @@ use std::collections::BTreeSet;
 use netenf_analysis::coverage::with_gaps_of_namespace;
 use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::Mode;
+use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
+use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Change, DenyAll, Resource, ResourceKey, Stored, Verb};
 use netenf_proposals::text::{Subcommand, pluralize};
@@ -20,7 +22,7 @@ use crate::connection::{open, with_decision};
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
-use crate::promote::{PromoteRequest, promote};
+use crate::promote::{PromoteRequest, promote, unevaluated_violations};
 use crate::store_view::StoreView;
 
 mod missing_policy;
@@ -48,6 +50,7 @@ pub fn monitor_namespace<S: StoreView>(
     request: &PromoteRequest,
     traffic: &RecordedTraffic,
 ) -> Result<NamespacePlan, S::Error> {
+    refuse_dns_namespace(&traffic.index, namespace)?;
     let stored = objects_of(store, namespace);
     let MissingPolicies { mut policies, warnings } =
         MissingPolicies::find(store, traffic, namespace)?;
@@ -70,14 +73,13 @@ pub fn monitor_namespace<S: StoreView>(
     );
     add_recorded_rules(store, traffic, &present, &mut policies)?;
     let all: Vec<&Resource> = present.iter().chain(&policies).collect();
-    let undecided = Calls::denied_by(&all, store.objects(), traffic)
-        .undecided(|key| key.namespace == namespace);
+    let undecided = Calls::denied_by(&all, store.objects(), traffic).undecided(is_among(&all));
     let missing_time = missing_time(traffic, &all, &request.requirements);
     for mut policy in policies {
         if store.is_cluster() {
             // Only the agent writes the status of a policy.
             policy = policy.as_policy().map_or(policy.clone(), |policy| {
-                netenf_api::WorkloadNetworkPolicy { status: None, ..policy.clone() }.into()
+                WorkloadNetworkPolicy { status: None, ..policy.clone() }.into()
             });
         }
         plan.add_result(policy.key(), "created (monitor)");
@@ -94,9 +96,11 @@ pub fn protect_namespace<S: StoreView>(
     request: &PromoteRequest,
     traffic: &RecordedTraffic,
 ) -> Result<NamespacePlan, S::Error> {
+    refuse_dns_namespace(&traffic.index, namespace)?;
     let stored = objects_of(store, namespace);
     let missing = MissingPolicies::find(store, traffic, namespace)?;
-    require_monitored(store, namespace, &stored, &missing.policies)?;
+    require_monitored(store, namespace, &stored, &missing.policies, request)?;
+    check_request(namespace, &stored, request)?;
     request.check_ids(&stored)?;
     let request = PromoteRequest { deny_all: DenyAll::Accept, ..request.clone() };
     let (mut promotions, mut protecting) = (Vec::new(), Vec::new());
@@ -139,14 +143,22 @@ pub fn protect_namespace<S: StoreView>(
     preflight::merge_restart_hints(
         watched.iter().zip(plan.checks.iter_mut().map(|(_, checks)| checks)),
     );
-    let undecided = calls.undecided(|key| key.namespace == namespace);
+    let undecided = calls.undecided(is_among(&neighbors));
     if undecided.is_empty() && !plan.has_errors() {
         for promotion in promotions {
             plan.add_result(promotion.policy.key(), "promoted (protect)");
             plan.replace(store, promotion.stored, promotion.policy, Verb::Promote, "to protect");
         }
+        if request.revert_after.is_some() {
+            let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
+            plan.warnings.extend(warnings);
+        }
         if request.adds_default_deny {
+            let promoted = plan.results.len();
             default_deny::plan(store, &stored, traffic, true, &mut plan);
+            for result in &mut plan.results[promoted..] {
+                "written (default-deny)".clone_into(&mut result.text);
+            }
         }
     }
     let missing_time =
@@ -163,8 +175,7 @@ pub fn confirm_namespace(
     let mut stored = objects_of(store, namespace);
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
     let objects = store.objects().iter().map(|stored| &stored.object);
-    let undecided =
-        Calls::listed(objects, &traffic.index).undecided(|key| key.namespace == namespace);
+    let undecided = Calls::listed(objects, &traffic.index).undecided(is_among(&neighbors));
     stored.retain(|stored| stored.object.as_policy().is_some());
     let mut checks = Vec::new();
     for stored in stored.iter().filter(|stored| lifecycle::has_time_limit(&stored.object)) {
@@ -172,15 +183,20 @@ pub fn confirm_namespace(
         let (coverage, source) = (traffic.coverage_of(&object), traffic.source.as_ref());
         let mut silent = preflight::find_blind_spots(&traffic.index, &object, &coverage, source);
         silent.retain(|check| check.name == CheckName::Source);
+        let has_lost_violations = |policy: &WorkloadNetworkPolicy| {
+            policy.status.as_ref().is_some_and(|status| status.violations_truncated > Some(0))
+        };
+        if object.as_policy().is_some_and(has_lost_violations) {
+            silent.extend(unevaluated_violations(&object));
+        }
         for check in &mut silent {
             let anyway = Subcommand::Confirm.with(["--all"]).in_namespace(namespace);
-            check.hint = Some(advice![
-                "see why with ",
-                Subcommand::Status,
-                "; ",
-                anyway,
-                " confirms anyway"
-            ]);
+            let view = if check.name == CheckName::Source {
+                Subcommand::Status
+            } else {
+                Subcommand::Flows
+            };
+            check.hint = Some(advice!["see more with ", view, "; ", anyway, " confirms anyway"]);
         }
         checks.push((object.key(), silent));
     }
@@ -218,12 +234,63 @@ fn objects_of<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored>
     store.objects().iter().filter(is_selected).collect()
 }
 
+/// Whether a key is that of one of `objects`, or of the proposal that it replaces.
+fn is_among(objects: &[&Resource]) -> impl Fn(&ResourceKey) -> bool + use<> {
+    let keys: BTreeSet<_> = objects.iter().map(|object| object.key()).collect();
+    move |key| keys.contains(key) || keys.contains(&key.counterpart())
+}
+
+/// Every present and future pod calls the DNS, which calls servers that no flow may show.
+fn refuse_dns_namespace(index: &Index, namespace: &str) -> Result<(), RequestError> {
+    if namespace != "kube-system" && index.dns().is_none_or(|dns| *dns.namespace != *namespace) {
+        return Ok(());
+    }
+    let command = Subcommand::Promote.with(["KIND/NAME"]).in_namespace(namespace);
+    Err(RequestError::new(
+        format!(
+            "all pods depend on the DNS and other servers in {namespace}, so it is not closed as a whole"
+        ),
+        advice!["promote its workloads one by one with ", command],
+    ))
+}
+
+/// Fails if protect mode would not have the effect that the user expects.
+fn check_request(
+    namespace: &str,
+    stored: &[&Stored],
+    request: &PromoteRequest,
+) -> Result<(), RequestError> {
+    let target = format!("namespace/{namespace}");
+    let objects = || stored.iter().map(|stored| &stored.object);
+    if objects().any(|object| object.suspension().is_some()) {
+        return Err(RequestError::new(
+            format!("policies of {namespace} are suspended, and block nothing"),
+            advice!["resume them with ", Subcommand::Promote.with([&target, "--resume"])],
+        ));
+    }
+    let may_revert = |object: &Resource| {
+        lifecycle::has_time_limit(object)
+            || (request.revert_after.is_some() && object.mode() == Some(Mode::Monitor))
+    };
+    if request.adds_default_deny && objects().any(may_revert) {
+        return Err(RequestError::new(
+            "a default-deny would stay in force when the trial ends",
+            advice![
+                "leave out --default-deny, and repeat the command with it after ",
+                Subcommand::Confirm.with([&target])
+            ],
+        ));
+    }
+    Ok(())
+}
+
 /// Fails unless every workload and direction has a policy.
 fn require_monitored(
     store: &impl StoreView,
     namespace: &str,
     stored: &[&Stored],
     missing: &[Resource],
+    request: &PromoteRequest,
 ) -> Result<(), RequestError> {
     let objects = stored.iter().map(|stored| &stored.object);
     let unmonitored = objects.filter(|object| object.as_proposal().is_some()).chain(missing);
@@ -231,7 +298,11 @@ fn require_monitored(
     if names.is_empty() {
         return Ok(());
     }
-    let command = Subcommand::Promote.with([format!("namespace/{namespace}")]);
+    let files = request.cluster_state.iter().flat_map(|path| ["--cluster-state", path]);
+    let command = Subcommand::Promote
+        .with([format!("namespace/{namespace}")])
+        .with(files)
+        .with(&request.object_flags);
     let wait = if store.is_cluster() { ", and let the agent watch them" } else { "" };
     Err(RequestError::new(
         format!(

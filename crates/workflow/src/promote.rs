@@ -366,7 +366,7 @@ fn refuse_new_violations(store: &impl StoreView, seen: &Resource) -> Result<(), 
 }
 
 /// Fails for violations whose connections are unknown: a cluster has only those in the status.
-fn unevaluated_violations(object: &Resource) -> Option<Check> {
+pub(crate) fn unevaluated_violations(object: &Resource) -> Option<Check> {
     let truncated = object.as_policy()?.status.as_ref()?.violations_truncated.unwrap_or_default();
     let without_port = object.violations().iter().filter(|violation| violation.dst_port.is_none());
     let count = usize::try_from(truncated).unwrap_or_default() + without_port.count();

@@ -30,6 +30,7 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     user.expect(PROTECT, 1, &format!("kubectl netenf allow {id} -n shop"));
     assert_eq!(shop.kubectl.run("get networkpolicies -o name"), "");
     user.expect(&format!("allow {id}"), 0, "may now call shop/deployment/cache on 6379/TCP");
+    user.expect(&format!("{PROTECT} --default-deny"), 1, "would stay in force when the trial ends");
     user.expect(PROTECT, 0, "and then run kubectl netenf confirm namespace/shop");
     assert_eq!(shop.kubectl.run("get networkpolicies -o name").lines().count(), 6);
     user.run("check --from deployment/web --to deployment/cache:6379");

@@ -29,6 +29,7 @@ struct Report<'a> {
 /// Runs the command. `global` has the store and the namespace.
 pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
     let flags = [
+        ("--recheck", args.recheck),
         ("--skip-failed", args.skip_failed),
         ("--skip-monitor", args.skip_monitor),
         ("--output-dir", args.gitops.is_some()),

@@ -49,6 +49,19 @@ impl Session {
         Ok(self.await_agent_quietly(global, self.execute_for_namespace(namespace, plan)?)?.0)
     }
 
+    /// Shows and writes a decision about connections, whose other ends may be in any namespace.
+    pub(crate) fn execute_for_connections(
+        &self,
+        global: &GlobalArgs,
+        plan: Plan,
+    ) -> Result<Exit, CommandError> {
+        let is_elsewhere =
+            |result: &ObjectResult| Some(&*result.object.namespace) != global.selected_namespace();
+        let scope =
+            GlobalArgs { all_namespaces: plan.results.iter().any(is_elsewhere), ..global.clone() };
+        Ok(self.await_agent_quietly(global, self.execute(&scope, plan)?)?.0)
+    }
+
     /// Writes a plan, and prints a line for each kind of change instead of one for each object.
     pub(crate) fn execute_for_namespace(
         &self,

@@ -61,9 +61,9 @@ pub fn find_blind_spots(
 
 /// Fails for objects that could not be read: they may declare connections, or deny them.
 pub fn check_unread(unread: &[String]) -> Option<Check> {
-    let check = warning(CheckName::Unseen, "objects that could not be read", unread.to_vec())?;
+    let check = warning(CheckName::Unread, "objects that could not be read", unread.to_vec())?;
     let hint =
-        Advice::from("correct them or save them again").or_accept(CheckName::Unseen.as_str());
+        Advice::from("correct them or save them again").or_accept(CheckName::Unread.as_str());
     Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
 }
 

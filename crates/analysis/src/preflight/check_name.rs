@@ -57,6 +57,8 @@ pub enum CheckName {
     Unexpected,
     /// Connections whose verdict depends on something that is not known.
     Unknown,
+    /// All objects could be read.
+    Unread,
     /// Workloads that did not run while flows were recorded.
     Unseen,
     /// Rules for addresses that the source hides.
@@ -70,7 +72,7 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 20] = [
+    pub const ACCEPTED_BY_NAME: [Self; 21] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
@@ -91,6 +93,7 @@ impl CheckName {
         Self::Restart,
         Self::Unverified,
         Self::Clients,
+        Self::Unread,
     ];
 
     /// Whether `--accept` also accepts a warning of the check.
@@ -137,6 +140,7 @@ impl CheckName {
             Self::Uncovered => "uncovered",
             Self::Unexpected => "unexpected",
             Self::Unknown => "unknown",
+            Self::Unread => "unread",
             Self::Unseen => "unseen",
             Self::Unverified => "unverified",
             Self::Waypoint => "waypoint",

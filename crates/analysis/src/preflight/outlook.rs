@@ -205,7 +205,7 @@ impl<'a> Outlook<'a> {
         let mut denying: HashMap<ConnectionKey, Vec<_>> = HashMap::new();
         for (policy, findings) in &self.findings {
             for finding in findings {
-                if finding.direction.is_some() && !finding.is_between_replicas() {
+                if finding.direction.is_some() {
                     denying.entry(finding.connection.key()).or_default().push(policy);
                 }
             }

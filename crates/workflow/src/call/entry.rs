@@ -2,7 +2,8 @@
 
 use netenf_analysis::fit::workload_of;
 use netenf_api::{
-    Backend, Mode, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation, ViolationReason,
+    Backend, Direction, Entity, Mode, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation,
+    ViolationReason,
 };
 use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_objects::Index;
@@ -45,6 +46,10 @@ pub enum Opening {
     Narrowest,
     /// By the domain name of the server.
     Name,
+    /// For all nodes, since no rule names a single one.
+    Nodes,
+    /// At every address, since any node may answer on a node port.
+    AnyAddress,
     /// For every client, since a node port hides them.
     Port,
     /// For all public addresses.
@@ -84,7 +89,11 @@ impl Entry {
     /// The entry of an object that denies `call` and does not list it.
     pub(crate) fn unlisted(object: &Resource, call: &Call, index: &Index) -> Option<Self> {
         let (_, peer) = call.subject_and_peer(object.direction()?);
-        let item = new_item(call.id(), peer, (call.protocol, call.port), index);
+        let mut item = new_item(call.id(), peer, (call.protocol, call.port), index);
+        if object.backend() == Backend::Istio && item.peer.identity.is_none() {
+            let identity = workload_of(peer).and_then(|workload| index.mesh_identity(&workload));
+            item.peer.identity = identity.map(|identity| identity.to_string());
+        }
         Some(Self::of_item(object, item, Listing::Missing))
     }
 
@@ -94,6 +103,30 @@ impl Entry {
 }
 
 impl Opening {
+    /// What its rule opens, as the words after "allow"; or what would help if no rule works.
+    pub fn scope(&self) -> &str {
+        match self {
+            Self::Narrowest => "it",
+            Self::Name => "it by its name",
+            Self::Nodes => "it for all nodes",
+            Self::AnyAddress => "the port at every address",
+            Self::Port | Self::AnyCaller => "the port for everyone",
+            Self::Any => "it with all public addresses",
+            Self::Network => "the network that it is in",
+            Self::Impossible(advice) => advice,
+        }
+    }
+
+    /// The flags that `allow` needs for it; `None` if no rule works.
+    pub fn flags(&self) -> Option<&'static [&'static str]> {
+        match self {
+            Self::Narrowest | Self::Name | Self::Nodes | Self::AnyAddress | Self::Port => Some(&[]),
+            Self::Any | Self::AnyCaller => Some(&["--any"]),
+            Self::Network => Some(&["--cidr", "NETWORK"]),
+            Self::Impossible(_) => None,
+        }
+    }
+
     fn of(object: &Resource, item: &UncoveredPeer) -> Self {
         let step = NextStep::of(object, item);
         if step.command.has("--accept-uncovered") {
@@ -108,7 +141,14 @@ impl Opening {
         } else if step.is_by_name() {
             Self::Name
         } else if item.reason == UncoveredReason::NodePort {
-            Self::Port
+            if object.direction() == Some(Direction::Egress) {
+                Self::AnyAddress
+            } else {
+                Self::Port
+            }
+        } else if item.extended_peer.as_ref().is_some_and(|peer| peer.entity == Some(Entity::Nodes))
+        {
+            Self::Nodes
         } else {
             Self::Narrowest
         }

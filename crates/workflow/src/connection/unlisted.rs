@@ -1,23 +1,25 @@
 //! Finds the ends of a call that deny it and do not list it: what the client's policy drops never
 //! reaches the server's. Also checks that new rules have their effect.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_analysis::connection::{self, Route, Via};
 use netenf_analysis::fit::workload_of;
 use netenf_analysis::reachability::Reachability;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Backend, Direction, PeerRef};
 use netenf_learn::PeerType;
 use netenf_objects::{Index, translation};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, PodEndpoint};
-use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::address_blocks;
+use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
 use crate::allow::is_for;
-use crate::call::{Call, Entry};
+use crate::call::{Call, Calls, Entry, Listing};
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 
@@ -34,6 +36,38 @@ pub(super) fn add_entries(store: &impl StoreView, index: &Index, call: &mut Call
         if !is_listed && denies(store, index, object, call).unwrap_or(true) {
             call.entries.extend(Entry::unlisted(object, call, index));
         }
+    }
+}
+
+/// Removes the unlisted entries of ends that are not known to deny their call.
+pub(super) fn retain_denying(
+    store: &impl StoreView,
+    traffic: &RecordedTraffic,
+    calls: &mut [Call],
+) {
+    let mut evaluated = BTreeMap::new();
+    for call in calls {
+        let mut entries = std::mem::take(&mut call.entries);
+        entries.retain(|entry| {
+            let Some(Stored { object, .. }) =
+                store.find(&entry.object).filter(|_| entry.listing == Listing::Missing)
+            else {
+                return true;
+            };
+            let denied = evaluated.entry(entry.object.clone()).or_insert_with(|| {
+                let calls = Calls::denied_by(&[object], store.objects(), traffic);
+                let own = calls
+                    .iter()
+                    .filter(|call| call.entries.iter().any(|other| other.object == entry.object));
+                own.map(Call::id).collect::<BTreeSet<_>>()
+            });
+            // Only between pods is it certain without the recorded or declared call.
+            let is_between_pods =
+                workload_of(&call.client).is_some() && workload_of(&call.server).is_some();
+            denied.contains(&call.id())
+                || (is_between_pods && denies(store, &traffic.index, object, call) == Some(true))
+        });
+        call.entries = entries;
     }
 }
 
