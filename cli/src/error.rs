@@ -10,7 +10,7 @@ use netenf_flows::{Content, Format, ReplayError};
 use netenf_loader::{InputErrorKind, LoadError};
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Refusal;
-use netenf_proposals::text::{Advice, Subcommand};
+use netenf_proposals::text::{Advice, Place, Subcommand};
 use netenf_store::StoreError;
 use netenf_workflow::{Level, RequestError, UserMessage};
 
@@ -76,9 +76,9 @@ impl CommandError {
         self.0.exit
     }
 
-    /// The message, its causes and its hints in one line.
-    pub(crate) fn describe(&self) -> String {
-        let hints = self.0.hints.iter().map(|hint| hint.text(crate::output::place()));
+    /// The message, its causes and its hints in one line, with commands for `place`.
+    pub(crate) fn describe(&self, place: &Place) -> String {
+        let hints = self.0.hints.iter().map(|hint| hint.text(place));
         hints.fold(self.text(), |line, hint| format!("{line}; {hint}"))
     }
 

@@ -90,7 +90,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             Ok(index) => netenf_workflow::isolation_warnings(demoted, &index),
             Err(error) => vec![Level::Warning.message(format!(
                 "cannot check whether other policies isolate these pods: {}",
-                error.describe()
+                error.describe(crate::output::place())
             ))],
         });
     }

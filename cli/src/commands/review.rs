@@ -98,7 +98,9 @@ impl Args {
             contexts: store::contexts(global),
             config,
             is_colored: output::is_colored(),
-            to_yaml: |object| output::yaml(object).unwrap_or_else(|error| error.describe()),
+            to_yaml: |object| {
+                output::yaml(object).unwrap_or_else(|error| error.describe(output::place()))
+            },
         })
     }
 }

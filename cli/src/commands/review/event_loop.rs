@@ -212,7 +212,11 @@ impl<'a> Review<'a> {
     fn switch_context(&mut self, name: String) {
         match self.lend_terminal(|global| store::in_context(global, name)) {
             Ok(global) => self.ending = Some(Ending::Switch(global.into())),
-            Err(error) => self.handle(Message::Notice(Tone::Bad.line(error.describe()))),
+            Err(error) => {
+                self.handle(Message::Notice(
+                    Tone::Bad.line(error.describe(crate::output::place())),
+                ));
+            }
         }
     }
 

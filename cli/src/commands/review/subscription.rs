@@ -72,7 +72,11 @@ impl Worker {
             }
             self.control_flow()
         });
-        self.send_store(result.err().map(|error| StoreEvent::Failed(error.describe(), None)));
+        self.send_store(
+            result
+                .err()
+                .map(|error| StoreEvent::Failed(error.describe(crate::output::place()), None)),
+        );
     }
 
     fn on_listed(&self, listing: &Listing) {
@@ -95,7 +99,10 @@ impl Worker {
             self.control_flow()
         });
         if let Err(error) = result {
-            self.send(Message::Flows(FlowEvent::Failed(error.describe(), None)));
+            self.send(Message::Flows(FlowEvent::Failed(
+                error.describe(crate::output::place()),
+                None,
+            )));
         }
     }
 

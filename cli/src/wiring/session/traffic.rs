@@ -108,9 +108,10 @@ impl Session {
     ) {
         self.reporter.send(match traffic {
             Ok(traffic) => netenf_workflow::preflight_warnings(self, objects, traffic),
-            Err(error) => vec![
-                Level::Warning.message(format!("the preflight did not run: {}", error.describe())),
-            ],
+            Err(error) => vec![Level::Warning.message(format!(
+                "the preflight did not run: {}",
+                error.describe(crate::output::place())
+            ))],
         });
     }
 

@@ -29,6 +29,9 @@ fn flows_of_logs_survive_a_round_trip() {
         samples.map(|entry| std::fs::read_to_string(entry.unwrap().path()).unwrap()).collect();
     // A gateway passes on a request of a client outside the cluster.
     text += &text.replace("10.244.1.10:41501", "192.0.2.1:9");
+    text += &text
+        .replace(r#""type": "k8s_node"}"#, r#""labels": {"cluster_name": "one"}}"#)
+        .replace("},\n", "}\n");
     let mut flows = Vec::new();
     for format in FORMATS.iter().filter(|format| format.is_log) {
         let mut decoder = format.decoder();
