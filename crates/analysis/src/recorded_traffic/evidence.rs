@@ -76,7 +76,10 @@ pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
     // The agent may have run long before the workload existed. A policy has watched it since its
     // creation, also if it was silent.
     let created = object.as_policy().and_then(|policy| policy.metadata.creation_timestamp.as_ref());
-    let first = entries(object).filter_map(|entry| entry.seen.0).chain(created).min();
+    let first = entries(object).filter_map(|entry| entry.seen.0).min();
+    // Traffic without a first time may be older than a policy that was restored.
+    let is_undated = first.is_none() && entries(object).any(|entry| entry.seen.1.is_some());
+    let first = first.into_iter().chain(created).min().filter(|_| !is_undated);
     start = first.map_or(start, |first| start.max(first.0.as_second()));
     let mut gaps: Vec<_> = object.gaps().iter().filter_map(outage).collect();
     gaps.sort_unstable();
