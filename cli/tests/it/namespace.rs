@@ -172,6 +172,20 @@ fn allows_a_connection_before_it_is_made(
 }
 
 #[test]
+fn later_attempts_of_a_connection_that_is_blocked_on_purpose_are_acknowledged() {
+    let environment = monitored();
+    let id = id(&environment, "9999/TCP");
+    environment.run_ok(&format!("ack {id} --reason obsolete --dir policies"));
+    learn_calls_of_db(&environment, 9999..10_000);
+    environment.run_ok("violations -n shop --exit-code --dir policies");
+    let listed = environment.run_ok("violations -n shop --acknowledged --dir policies");
+    assert_eq!(listed.matches("9999/TCP").count(), 2, "{listed}");
+
+    environment.run_ok(&format!("ack {id} --undo --dir policies"));
+    assert_eq!(environment.run("violations -n shop --exit-code --dir policies").code, 1);
+}
+
+#[test]
 fn a_scan_is_one_row() {
     let environment = monitored();
     learn_calls_of_db(&environment, 1000..2000);

@@ -45,7 +45,7 @@ pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
 use traffic::{connection, traffic, uncovered};
-pub use traffic::{find_accepted, find_uncovered, is_listed_peer};
+pub use traffic::{find_accepted, find_uncovered};
 use window::{quiet, window};
 
 /// The result of one check.

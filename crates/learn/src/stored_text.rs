@@ -5,6 +5,9 @@ use crate::mesh::{SERVER_OUTSIDE_NOTE, Tunnel};
 use crate::proposal::{LimitKind, UNMATCHED_NOTES};
 use crate::wording::pluralize;
 
+/// Begins the note with the reason for which a person keeps a connection blocked.
+pub const BLOCKED_NOTE: &str = "blocked on purpose";
+
 /// A note on a rule or an uncovered item that decisions depend on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Note<'a> {
@@ -16,6 +19,8 @@ pub enum Note<'a> {
     UnmatchedNode,
     /// The rule was added for the peer with this name.
     Seen(&'a str),
+    /// A person keeps the connection blocked, for this reason.
+    Blocked(&'a str),
 }
 
 impl<'a> Note<'a> {
@@ -26,6 +31,7 @@ impl<'a> Note<'a> {
             _ if UNMATCHED_NOTES.contains(&note.as_str()) => Some(Self::UnmatchedNode),
             Some(("Istio ambient", _)) => Some(Self::Tunnel(Tunnel::Ambient)),
             Some(("Linkerd", _)) => Some(Self::Tunnel(Tunnel::Linkerd)),
+            Some((BLOCKED_NOTE, reason)) => Some(Self::Blocked(reason)),
             Some(("seen", peer)) => Some(Self::Seen(peer)),
             Some(_) | None => None,
         })
@@ -34,6 +40,11 @@ impl<'a> Note<'a> {
     /// Whether one of the stored notes says this.
     pub fn is_among(self, notes: &'a [String]) -> bool {
         Self::all(notes).any(|note| note == self)
+    }
+
+    /// The reason, if it says that the connection stays blocked.
+    pub const fn reason_for_blocking(self) -> Option<&'a str> {
+        if let Self::Blocked(reason) = self { Some(reason) } else { None }
     }
 
     /// The tunnel that it is about.

@@ -8,13 +8,13 @@ use std::fmt;
 
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::monitor::{DeniedTraffic, to_violation};
-use netenf_analysis::preflight::{Outlook, end_name, find_uncovered, is_listed_peer};
+use netenf_analysis::preflight::{Outlook, end_name, find_uncovered};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::{Direction, Mode, PeerRef, Protocol, Violation};
 use netenf_learn::name::short_hash;
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::lifecycle::peer::{is_listed_peer, violation_peer};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored, is_id_match};
 use netenf_proposals::render;
 use netenf_proposals::text::{pluralize, port_name};

@@ -1,12 +1,14 @@
 //! The two decisions about a connection. Each changes the policies at both of its ends.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::slice;
 
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::fit::workload_of;
 use netenf_analysis::preflight::peer_of_pattern;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Direction;
+use netenf_learn::{BLOCKED_NOTE, Note};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{
@@ -25,9 +27,6 @@ use crate::plan::Plan;
 use crate::store_view::StoreView;
 
 mod unlisted;
-
-/// Begins the note of an uncovered item that stays blocked.
-const REASON_NOTE: &str = "blocked on purpose: ";
 
 /// How the user names a connection.
 #[derive(Debug, Clone, PartialEq)]
@@ -187,10 +186,12 @@ pub(crate) fn with_decision(
         return Ok(object);
     };
     item.accepted = false;
-    item.notes.retain(|note| !note.starts_with(REASON_NOTE));
+    item.notes.retain(|note| {
+        !Note::all(slice::from_ref(note)).any(|note| matches!(note, Note::Blocked(_)))
+    });
     let Some(reason) = reason else { return Ok(object) };
-    item.notes.push(format!("{REASON_NOTE}{reason}"));
-    lifecycle::accept_uncovered(&object, Selection::Ids(std::slice::from_ref(id)))
+    item.notes.push(format!("{BLOCKED_NOTE}: {reason}"));
+    lifecycle::accept_uncovered(&object, Selection::Ids(slice::from_ref(id)))
 }
 
 impl Changes {

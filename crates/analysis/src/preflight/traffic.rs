@@ -2,9 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use netenf_api::{Mode, PeerRef, Provenance, UncoveredPeer, UncoveredReason};
-use netenf_learn::{self as learn, PeerKind, PeerType};
+use netenf_api::{Mode, Provenance, UncoveredPeer, UncoveredReason};
+use netenf_learn::{self as learn, PeerKind};
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::peer::is_listed_peer;
 use netenf_proposals::text::{Subcommand, describe_unexpected_denials};
 use netenf_proposals::{advice, render};
 
@@ -177,26 +178,6 @@ pub fn find_uncovered<'a>(
         (item.port, item.protocol) == (Some(edge.port), protocol)
             && is_listed_peer(&item.peer, &peer)
     })
-}
-
-/// Whether the peer of an uncovered item stands for the `seen` one.
-pub fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
-    let has_address = seen.address.as_ref().is_some_and(|address| {
-        item.address.as_ref() == Some(address) || item.addresses.contains(address)
-    });
-    let has_name = (&item.kind, &item.namespace, &item.name)
-        == (&seen.kind, &seen.namespace, &seen.name)
-        && item.name.is_some();
-    let is_api_server = |peer: &PeerRef| PeerType::from(&peer.kind) == PeerType::ApiServer;
-    // A node forwards what arrives at a node port, and one item lists both.
-    let is_forwarded =
-        [&item.kind, &seen.kind].map(PeerType::from) == [PeerType::NodePort, PeerType::Node];
-    let is_node_port = PeerType::from(&item.kind) == PeerType::NodePort && item == seen;
-    has_address
-        || has_name
-        || is_forwarded
-        || is_node_port
-        || (is_api_server(item) && is_api_server(seen))
 }
 
 /// A connection on one line.

@@ -57,6 +57,26 @@ pub fn address_blocks(peer: &PeerRef) -> Vec<IpNet> {
     blocks
 }
 
+/// Whether the peer of an uncovered item stands for the `seen` one.
+pub fn is_listed_peer(item: &PeerRef, seen: &PeerRef) -> bool {
+    let has_address = seen.address.as_ref().is_some_and(|address| {
+        item.address.as_ref() == Some(address) || item.addresses.contains(address)
+    });
+    let has_name = (&item.kind, &item.namespace, &item.name)
+        == (&seen.kind, &seen.namespace, &seen.name)
+        && item.name.is_some();
+    let is_api_server = |peer: &PeerRef| PeerType::from(&peer.kind) == PeerType::ApiServer;
+    // A node forwards what arrives at a node port, and one item lists both.
+    let is_forwarded =
+        [&item.kind, &seen.kind].map(PeerType::from) == [PeerType::NodePort, PeerType::Node];
+    let is_node_port = PeerType::from(&item.kind) == PeerType::NodePort && item == seen;
+    has_address
+        || has_name
+        || is_forwarded
+        || is_node_port
+        || (is_api_server(item) && is_api_server(seen))
+}
+
 /// Whether a person added the rule for `network`, a peer whose addresses no flow source reports.
 pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
     matches!(PeerType::from(&network.kind), PeerType::Network | PeerType::NodePort)

@@ -6,12 +6,17 @@ use std::mem;
 use jiff::Timestamp as Time;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use netenf_api::violation::MAX_VIOLATIONS;
-use netenf_api::{DecidingPolicy, Mode, Tier, Violation, ViolationReason, WorkloadNetworkPolicy};
+use netenf_api::{
+    AcknowledgedViolation, DecidingPolicy, Mode, Tier, Violation, ViolationReason,
+    WorkloadNetworkPolicy, WorkloadNetworkPolicyStatus,
+};
 use netenf_learn as learn;
+use netenf_learn::Note;
 use netenf_learn::proposal::Peer;
+use netenf_proposals::lifecycle::peer::{is_listed_peer, violation_peer};
+use netenf_proposals::render;
 
 use super::DeniedTraffic;
-use netenf_proposals::render;
 
 /// Converts denied traffic to a violation.
 ///
@@ -82,7 +87,8 @@ fn decision(denied: &DeniedTraffic) -> DecidingPolicy {
 /// Adds violations to a policy's status.
 ///
 /// A repeated violation adds to the count of its entry, and an acknowledged one stays acknowledged,
-/// unless it is unexpected under a later spec.
+/// unless it is unexpected under a later spec. One of a connection that is blocked on purpose is
+/// acknowledged from the start.
 /// Unexpected denials come first, then the newest; those over the limit are removed and counted.
 pub fn record_violations(policy: &mut WorkloadNetworkPolicy, violations: Vec<Violation>) {
     let since = policy.in_force_since();
@@ -114,7 +120,16 @@ pub fn record_violations(policy: &mut WorkloadNetworkPolicy, violations: Vec<Vio
                 }
                 add(&mut acknowledged.violation, &violation);
             }
-            None => status.violations.push(violation),
+            None => match reason_for_blocking(status, &violation) {
+                Some(reason) => status.acknowledged_violations.push(AcknowledgedViolation {
+                    reason,
+                    acknowledged_at: violation.first_seen.clone(),
+                    acknowledged_by: None,
+                    previous_mode: None,
+                    violation,
+                }),
+                None => status.violations.push(violation),
+            },
         }
     }
     status.violations = merge_violations(mem::take(&mut status.violations));
@@ -157,6 +172,30 @@ pub fn merge_violations(violations: Vec<Violation>) -> Vec<Violation> {
     }
     merged.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
     merged
+}
+
+/// The reason that a person gave for keeping the connection of a new violation blocked.
+fn reason_for_blocking(
+    status: &WorkloadNetworkPolicyStatus,
+    violation: &Violation,
+) -> Option<String> {
+    let is_new = status.violations.iter().all(|known| known.id != violation.id);
+    // A full list would lose the acknowledgement of another violation.
+    if !is_new
+        || violation.is_unexpected()
+        || status.acknowledged_violations.len() >= MAX_VIOLATIONS
+    {
+        return None;
+    }
+    let items = status.uncovered.iter().filter(|item| {
+        item.accepted
+            && (item.protocol, item.port) == (violation.protocol, violation.dst_port)
+            && is_listed_peer(&item.peer, violation_peer(violation))
+    });
+    items
+        .flat_map(|item| Note::all(&item.notes))
+        .find_map(Note::reason_for_blocking)
+        .map(str::to_owned)
 }
 
 /// Adds a repeated violation to its entry.
