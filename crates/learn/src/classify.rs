@@ -77,6 +77,8 @@ pub enum SkipReason {
     InconsistentEndpoint,
     /// Denied before the pod's identity was assigned.
     TransientIdentity,
+    /// It failed, and one end has the address of a pod that no longer exists.
+    DeletedPod,
     /// To the cluster's DNS, which gets no ingress proposal.
     ClusterDns,
     /// No proposals are written for the kinds of either endpoint.

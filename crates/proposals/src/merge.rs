@@ -34,6 +34,7 @@ mod after_promotion;
 mod capacity;
 pub mod declared;
 mod last_use;
+mod named_address;
 mod rule;
 mod rule_match;
 mod status;
@@ -41,6 +42,7 @@ mod status;
 pub use after_promotion::merge_leftover_proposal;
 use capacity::Capacity;
 pub use last_use::LAST_USE_PRECISION;
+pub use named_address::replace_named_addresses;
 
 /// Merges newly learned traffic into the stored proposal; `last` is the time of the newest
 /// observation.
@@ -83,7 +85,7 @@ pub fn merge(
     new.extend(capacity.uncovered(&identity));
     let (mut uncovered, unlisted) =
         status::merge_uncovered(items, new, &identity, limits.uncovered);
-    status::remove_named_addresses(&rules, &mut uncovered);
+    named_address::remove_items(&rules, &mut uncovered);
     let mut suggestions =
         status::merge_suggestions(known.suggestions, render::suggestions(fresh), &rules, &after);
     let patterns = render::suggest_patterns(&identity, &rules, &uncovered).into_iter();
@@ -159,7 +161,7 @@ pub fn merge_uncovered(
     let (uncovered, unlisted) =
         status::merge_uncovered(items, new, &identity(fresh), limits.uncovered);
     status.uncovered = uncovered;
-    status::remove_named_addresses(&status.rules, &mut status.uncovered);
+    named_address::remove_items(&status.rules, &mut status.uncovered);
     let truncated: Vec<String> = fresh.truncated.iter().cloned().chain(unlisted).collect();
     let conditions = condition::of_selector(&known.conditions).into_iter();
     let conditions = conditions.chain(condition::truncated(&truncated, last)).collect();

@@ -5,13 +5,16 @@
 
 use netenf_policy::Protocol;
 
+use super::Learner;
 use super::endpoint::ResolvedEndpoints;
-use super::{Learner, to_nanos};
 use crate::classify::SkipReason;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{Denied, ReportKind};
-use crate::observation::{Direction, Entities, FlowEndpoint, Observation, Reporter};
-use crate::totals::{DenialKey, DenialTotals, EdgeKey, EdgeTotals, ObservationTotals};
+use crate::identity::Identity;
+use crate::observation::{
+    Direction, Entities, FlowEndpoint, Observation, Reporter, TcpFlags, Transport,
+};
+use crate::totals::{DenialKey, DenialTotals, ObservationTotals};
 
 /// How many distinct denials are stored.
 const MAX_DENIALS: usize = 10_000;
@@ -31,6 +34,15 @@ impl<D: ClusterLookup> Learner<D> {
             || self.is_pod_reported_as_world(&observation.destination, endpoints.destination)
         {
             return Err(SkipReason::TransientIdentity);
+        }
+        // Only the end of an old connection comes from a deleted pod. A new one from such an
+        // address comes through the tunnel of a node.
+        let is_late_packet = matches!(observation.transport, Transport::Tcp(flags)
+            if flags != TcpFlags::NONE && !flags.contains(TcpFlags::SYN));
+        if self.is_deleted_pod(endpoints.destination)
+            || (is_late_packet && self.is_deleted_pod(endpoints.source))
+        {
+            return Err(SkipReason::DeletedPod);
         }
         let mut key = denial_key(observation, endpoints, protocol);
         if let Some((server, port)) = self.logged_backend(observation) {
@@ -54,18 +66,18 @@ impl<D: ClusterLookup> Learner<D> {
         Err(SkipReason::Denied)
     }
 
-    /// Whether a log has as many denials at the server as the edge has connections, from its start
-    /// on. The logs of two nodes may be too far apart in the input to join their lines one by one.
-    pub(crate) fn is_denied_at_server(&self, totals: &EdgeTotals) -> bool {
-        let EdgeKey { source, destination, port, protocol, .. } = totals.key;
-        let edge = (source, destination, Some(port), Some(protocol));
-        let start = totals.first.saturating_add(to_nanos(self.config.pairing_window));
-        [Some(Direction::Ingress), None].into_iter().any(|direction| {
-            let key = DenialKey { edge, direction, by: None, kind: None, other_protocol: None };
-            self.denial_ids.get(&key).map(|id| &self.denials[*id as usize]).is_some_and(|denial| {
-                denial.connections >= totals.connections && denial.observations.first <= start
-            })
-        })
+    /// Whether the identity is an address in the pod range of a node, which no known pod has.
+    pub(crate) fn is_deleted_pod(&self, identity: u32) -> bool {
+        let record = &self.identities[identity as usize];
+        let Identity::External(address) = record.identity else { return false };
+        // Cilium ignores the ranges of nodes by default. An outside server may share a subnet with
+        // pods, so that alone is not enough.
+        let has_name_of_pod = || {
+            let suffix = format!(".svc.{}", self.config.cluster_domain);
+            record.names.iter().any(|name| name.trim_end_matches('.').ends_with(&suffix))
+        };
+        self.cluster.node_of_pod_range(address).is_some()
+            || (has_name_of_pod() && self.cluster.is_in_pod_network(address))
     }
 
     /// The index of a denial; `None` over the limit.

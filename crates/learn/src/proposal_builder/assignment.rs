@@ -223,6 +223,11 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
         if traffic.state == Some(EdgeState::Refused) {
             return Assignment::Skipped(SkipReason::Rejected);
         }
+        if traffic.state == Some(EdgeState::Unanswered)
+            && self.learner.is_deleted_pod(traffic.destination)
+        {
+            return Assignment::Skipped(SkipReason::DeletedPod);
+        }
         if let Err(assignment) = self.check_subject(side) {
             return assignment;
         }

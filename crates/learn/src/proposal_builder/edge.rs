@@ -17,6 +17,7 @@ use crate::totals::{
 
 mod answer;
 mod direction;
+mod server_denial;
 
 /// Source, destination and name of a protocol that no rule can express.
 pub(super) type UnsupportedKey = (u32, u32, Arc<str>);
@@ -47,6 +48,8 @@ pub(super) struct MergedEdge {
     /// The number of connections that were reported with the address of a service.
     before_translation: u64,
     attempts: AttemptCounts,
+    /// Whether the server's node has denied all that the client's node reports.
+    is_denied_at_server: bool,
     /// The range of its learned edges in [`MergedEdges::members`].
     members: Range<u32>,
     /// How the direction was inferred, if it was.
@@ -119,6 +122,7 @@ pub(super) fn merge<D: ClusterLookup>(
         // Connections that are reported before address translation are usually reported after it.
         edge.connections = edge.connections.max(edge.before_translation);
     }
+    server_denial::mark(learner, groups, &mut edges.learned);
     let mut ambiguous: Sorted<AmbiguousKey, AmbiguousTotals> = Sorted::new();
     for (key, totals) in &totals.ambiguous {
         let key = AmbiguousKey {
@@ -181,10 +185,7 @@ impl MergedEdges {
             && is_from_ztunnel())
             || learner.has_log_flows();
         let lacks_answer = silent > 0 || (waiting > 0 && !awaits_verdict);
-        let is_denied = learner.has_log_flows()
-            && answered == 0
-            && self.members(edge, learner).all(|totals| learner.is_denied_at_server(totals));
-        if is_denied {
+        if edge.is_denied_at_server && answered == 0 {
             EdgeState::Refused
         } else if self.has_only_failed(edge, learner) {
             EdgeState::Unanswered
@@ -315,6 +316,7 @@ impl MergedEdge {
             connections: 0,
             before_translation: 0,
             attempts: AttemptCounts::default(),
+            is_denied_at_server: false,
             members: position..position,
             inferred: None,
         }

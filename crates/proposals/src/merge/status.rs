@@ -230,32 +230,6 @@ pub(super) fn remove_allowed(
     removed.filter(|item| !is_declared(item)).collect()
 }
 
-/// Removes the items of addresses that the workload has since called by a name, and no longer without one.
-pub(super) fn remove_named_addresses(rules: &[RuleEvidence], uncovered: &mut Vec<UncoveredPeer>) {
-    let of_rules = rules
-        .iter()
-        .filter(|rule| !rule.refused)
-        .map(|rule| (&rule.peer, (rule.port, rule.protocol), &rule.first_seen));
-    let of_items =
-        uncovered.iter().map(|item| (&item.peer, (item.port, item.protocol), &item.first_seen));
-    let named: Vec<_> =
-        of_rules.chain(of_items).filter(|(peer, ..)| !peer.names.is_empty()).collect();
-    let has_name = |item: &&UncoveredPeer| {
-        let Some(address) =
-            item.peer.address.as_ref().filter(|_| item.peer.names.is_empty() && !is_declared(item))
-        else {
-            return false;
-        };
-        named.iter().any(|&(peer, port, first_seen)| {
-            let has_address =
-                peer.address.as_ref() == Some(address) || peer.addresses.contains(address);
-            has_address && port == (item.port, item.protocol) && *first_seen > item.last_seen
-        })
-    };
-    let ids: Vec<String> = uncovered.iter().filter(has_name).map(|item| item.id.clone()).collect();
-    uncovered.retain(|item| !ids.contains(&item.id));
-}
-
 fn is_allowed(body: &PolicyBody, item: &UncoveredPeer) -> bool {
     // An item without a port, or for several peers, cannot be allowed by a rule.
     let has_one_rule = is_declared(item)

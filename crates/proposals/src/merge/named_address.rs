@@ -1,0 +1,91 @@
+//! Replaces an outside address by the name that the workload has resolved to it.
+//!
+//! The address is all that is known before a DNS proxy runs, and of a connection that is older than
+//! the agent. Beside its name it would be a second question about the same server.
+
+use netenf_api::{
+    Mode, PeerRef, Protocol, RuleEvidence, UncoveredPeer, Violation, WorkloadNetworkPolicy,
+};
+use netenf_learn::PeerType;
+
+use super::declared::is_declared;
+use crate::backend::{self, extended};
+
+/// The outside servers of one workload whose names are known.
+struct NamedServers(Vec<NamedServer>);
+
+struct NamedServer {
+    peer: PeerRef,
+    port: Option<u16>,
+    protocol: Protocol,
+}
+
+/// Gives the violations of a policy the known names of their servers, and removes the entries that
+/// these names replace.
+pub fn replace_named_addresses(policy: &mut WorkloadNetworkPolicy) {
+    let Some(status) = &mut policy.status else { return };
+    let named = NamedServers::of(&status.rules, &status.uncovered, &status.violations);
+    named.remove_items(&mut status.uncovered);
+    let before = status.violations.len();
+    status.violations.retain_mut(|violation| {
+        let Violation { dest, protocol, dst_port, action, .. } = violation;
+        // What the enforcer has dropped did not pass under any name.
+        let server = named.find(dest, *dst_port, *protocol).filter(|_| *action == Mode::Monitor);
+        let Some(server) = server else { return true };
+        dest.names.clone_from(&server.names);
+        let port = backend::port(*protocol, *dst_port, None);
+        !extended::allows_peer(&policy.spec.extended_rules, dest, &port)
+    });
+    if status.violations.len() < before {
+        status.active_violation_count = i64::try_from(status.violations.len()).unwrap_or(i64::MAX);
+    }
+}
+
+/// Removes the uncovered addresses that a rule or another item has under a name.
+pub(super) fn remove_items(rules: &[RuleEvidence], uncovered: &mut Vec<UncoveredPeer>) {
+    NamedServers::of(rules, uncovered, &[]).remove_items(uncovered);
+}
+
+impl NamedServers {
+    fn of(rules: &[RuleEvidence], uncovered: &[UncoveredPeer], violations: &[Violation]) -> Self {
+        let rules = rules.iter().filter(|rule| !rule.refused);
+        let all = rules
+            .map(|rule| (&rule.peer, rule.port, rule.protocol))
+            .chain(uncovered.iter().map(|item| (&item.peer, item.port, item.protocol)))
+            .chain(violations.iter().map(|entry| (&entry.dest, entry.dst_port, entry.protocol)));
+        let named = all.filter(|(peer, ..)| !peer.names.is_empty());
+        let server = |(peer, port, protocol): (&PeerRef, _, _)| NamedServer {
+            peer: peer.clone(),
+            port,
+            protocol,
+        };
+        Self(named.map(server).collect())
+    }
+
+    /// The named server of a `peer` that has only an address.
+    fn find(&self, peer: &PeerRef, port: Option<u16>, protocol: Protocol) -> Option<&PeerRef> {
+        if !peer.names.is_empty() || PeerType::from(&peer.kind) != PeerType::External {
+            return None;
+        }
+        let address = peer.address.as_ref()?;
+        let has_address = |server: &&NamedServer| {
+            (server.port, server.protocol) == (port, protocol)
+                && server
+                    .peer
+                    .address
+                    .iter()
+                    .chain(&server.peer.addresses)
+                    .any(|own| own == address)
+        };
+        Some(&self.0.iter().find(has_address)?.peer)
+    }
+
+    fn remove_items(&self, uncovered: &mut Vec<UncoveredPeer>) {
+        uncovered.retain(|item| {
+            is_declared(item) || self.find(&item.peer, item.port, item.protocol).is_none()
+        });
+    }
+}
+
+#[cfg(test)]
+mod tests;
