@@ -8,6 +8,7 @@ use std::time::Instant;
 use netenf_analysis::connection::bypass;
 use netenf_analysis::preflight::{enforcer_of, find_missed_pods, find_stale_rules};
 use netenf_analysis::root_policy::{Reach, find_reach};
+use netenf_api::metadata::DNS_PROXY_ANNOTATION;
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_flows::node::AgentStates;
 use netenf_learn::{ClusterLookup as _, Provider};
@@ -15,7 +16,7 @@ use netenf_objects::enforcer::{Enforcer, ExtendedSupport};
 use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::native_policy::companion_refusal;
+use netenf_proposals::native_policy::{companion_refusal, dns_proxy};
 use netenf_reconcile::{self as reconcile, Applications, NodeVersions, Step};
 
 use crate::object_key::ObjectKey;
@@ -127,6 +128,21 @@ impl Enforcement {
         let (object, enforcer) =
             (Resource::from(policy.clone()), index.enforcer(self.provider, self.backend));
         (enforcer_of(&index, &object, enforcer), companion_refusal(&index, &object))
+    }
+
+    /// Whether the policy asks for Cilium's DNS proxy, and can have it.
+    pub(crate) fn has_dns_proxy(&self, policy: &WorkloadNetworkPolicy) -> bool {
+        let annotations = policy.metadata.annotations.as_ref();
+        annotations.is_some_and(|all| all.contains_key(DNS_PROXY_ANNOTATION)) && {
+            let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+            dns_proxy::is_possible(&index, &policy.clone().into())
+        }
+    }
+
+    /// The UID of the workload's object.
+    pub(crate) fn uid_of(&self, workload: &netenf_learn::Workload) -> Option<String> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        index.uid_of(workload).map(str::to_owned)
     }
 
     /// Another policy that opens the pods of a policy in protect mode to everyone.

@@ -1,6 +1,6 @@
-//! Counts policies by their state and their problems, for alerts.
+//! Counts policies by their state and their problems, and their violations, for alerts.
 
-use netenf_api::{ConditionReason, WorkloadNetworkPolicy};
+use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
@@ -26,6 +26,7 @@ type Gauges = Family<[(&'static str, &'static str); 1], Gauge>;
 pub(crate) struct Metrics {
     states: Gauges,
     problems: Gauges,
+    violations: Gauges,
 }
 
 impl Metrics {
@@ -36,6 +37,11 @@ impl Metrics {
             "policy_problems",
             "Policies with a problem, by the reason of their condition",
             metrics.problems.clone(),
+        );
+        registry.register(
+            "violations",
+            "Violations that nobody has allowed or acknowledged, by the mode of their last attempt",
+            metrics.violations.clone(),
         );
         metrics.update(&std::iter::empty());
         metrics
@@ -52,6 +58,12 @@ impl Metrics {
             self.states.get_or_create(&[("state", state)]).set(count(&|policy| {
                 policy.suspension().map_or(policy.spec.mode.as_str(), |_| SUSPENDED) == state
             }));
+        }
+        for mode in [Mode::Monitor, Mode::Protect] {
+            let statuses = policies.clone().filter_map(|policy| policy.status.as_ref());
+            let violations = statuses.flat_map(|status| &status.violations);
+            let count = violations.map(|violation| i64::from(violation.action == mode)).sum();
+            self.violations.get_or_create(&[("mode", mode.as_str())]).set(count);
         }
         for reason in PROBLEMS.map(ConditionReason::as_str) {
             self.problems.get_or_create(&[("reason", reason)]).set(count(&|policy| {

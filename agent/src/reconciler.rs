@@ -31,6 +31,7 @@ pub(crate) use plan::{Stored, plan_learned};
 
 pub(crate) use plan::Plan;
 
+mod event_budget;
 mod events;
 mod plan;
 mod steps;
@@ -55,6 +56,7 @@ pub(crate) struct Reconciler {
     /// The API server's message by key, if it refused the last write permanently.
     pub(crate) refusals: Arc<Mutex<HashMap<ObjectKey, String>>>,
     pub(crate) unconfirmed: Arc<Mutex<UnconfirmedWrites>>,
+    pub(crate) blocked_events: Arc<Mutex<event_budget::EventBudget>>,
 }
 
 // === impl Reconciler ===
@@ -96,6 +98,7 @@ impl Reconciler {
                 if let Some(draft) = draft {
                     let violations = self.finish_draft(key, &draft);
                     if let Some(policy) = policy {
+                        self.publish_blocked(&policy, &violations);
                         export::export_observed(&self.telemetry, key, &policy, violations);
                     }
                 }

@@ -41,7 +41,8 @@ controller:
       #   and Argo CD create new ones each time, so use another mode with them.
       # insecure: plain text; not for calico.
       # auto: existingSecret or issuer if one is named below; otherwise issuer for istio (generated in a
-      #   cluster without cert-manager), existingSecret for calico, insecure for cilium, and generated for node.
+      #   cluster without cert-manager's CSI driver), existingSecret for calico, insecure for cilium, and generated
+      #   for node.
       mode: auto
       # Name in the server's certificate, if it is not the host name. For istio and node, the agent is the server.
       serverName: ""

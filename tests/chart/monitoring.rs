@@ -47,6 +47,8 @@ fn each_alert_fires_for_its_cause_alone() {
         (beside("policies", "state='suspended'"), Some("PoliciesSuspended")),
         (beside("policy_problems", "reason='StaleRules'"), Some("PoliciesStale")),
         (beside("policy_problems", "reason='UnexpectedDenials'"), Some("UnexpectedDenials")),
+        (beside("violations", "mode='monitor'"), None),
+        (beside("violations", "mode='protect'"), Some("ConnectionsBlocked")),
         (json!([standby]), Some("SourceSilent")),
         (json!([]), Some("SourceSilent")),
     ];
@@ -72,6 +74,6 @@ fn the_dashboard_has_valid_queries_of_metrics_that_exist() {
         .zip(0..)
         .map(|(query, number)| json!({"record": format!("panel{number}"), "expr": query}))
         .collect();
-    assert_eq!(rules.len(), 8);
+    assert_eq!(rules.len(), 9);
     check(&json!({"groups": [{"name": "dashboard", "rules": rules}]}), &json!([]));
 }

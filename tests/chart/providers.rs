@@ -67,11 +67,16 @@ fn calico(#[case] heading: &str) {
 }
 
 #[rstest]
-#[case::helm("Istio", &["Certificate", "Issuer", "AuthorizationPolicy"])]
-#[case::plugin_without_cert_manager(PLUGIN, &["AuthorizationPolicy"])]
-fn istio(#[case] heading: &str, #[case] kinds: &[&'static str]) {
+#[case::helm("Istio", &["Certificate", "Issuer", "AuthorizationPolicy"], true)]
+#[case::plugin_without_cert_manager(PLUGIN, &["AuthorizationPolicy"], false)]
+#[case::plugin_without_csi_driver(PLUGIN, &["Certificate", "Issuer", "AuthorizationPolicy"], false)]
+fn istio(#[case] heading: &str, #[case] kinds: &[&'static str], #[case] has_driver: bool) {
     sandboxed(|| {
         let cluster = Cluster::with_kinds(kinds);
+        if has_driver {
+            let metadata = json!({"name": "csi.cert-manager.io"});
+            cluster.apply(&json!({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": metadata, "spec": {}}));
+        }
         let labels = json!({"app": "ztunnel"});
         cluster.apply(
             &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "istio-system"}}),
@@ -90,6 +95,8 @@ fn istio(#[case] heading: &str, #[case] kinds: &[&'static str]) {
             fluent_bit.write_log("not-istio-system", &[shop::ztunnel_line(22)]);
             assert_eq!(fluent_bit.flush().unwrap(), 1);
         });
+        let pods = cluster.get("deployments,daemonsets").to_string();
+        assert_eq!(pods.contains("csi.cert-manager.io"), has_driver);
         let policy = cluster.get("-n=shop authorizationpolicy/deployment-db-ingress");
         assert!(policy["metadata"]["annotations"]["istio.io/dry-run"].is_null());
         let rule = json!({

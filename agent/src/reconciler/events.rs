@@ -1,10 +1,15 @@
-//! Publishes Kubernetes Events about proposals and policies.
+//! Publishes Kubernetes Events about proposals, policies and blocked workloads.
+
+use std::sync::{Arc, PoisonError};
+use std::time::Instant;
 
 use k8s_openapi::api::core::v1::ObjectReference;
+use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_cluster::Kind;
 use netenf_cluster::event::{self, EventType};
 use netenf_cluster::watch::UnreadableObject;
-use netenf_proposals::lifecycle::{ResourceKey, ResourceKind};
+use netenf_learn::Workload;
+use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind};
 use netenf_reconcile::{self as reconcile, EventKind};
 
 use super::Reconciler;
@@ -19,15 +24,7 @@ impl Reconciler {
             EventKind::Normal => EventType::Normal,
             EventKind::Warning => EventType::Warning,
         };
-        let object = &event.object;
-        let reference = ObjectReference {
-            api_version: Some(format!("{}/{}", netenf_api::GROUP, netenf_api::VERSION)),
-            kind: Some(object.kind.as_str().to_owned()),
-            namespace: Some(object.namespace.clone()),
-            name: Some(object.name.clone()),
-            uid: self.uid(object),
-            ..ObjectReference::default()
-        };
+        let reference = self.reference(&event.object);
         let event = event::Event {
             type_,
             reason: event.reason.to_string(),
@@ -35,6 +32,59 @@ impl Reconciler {
             action: "Reconcile".to_owned(),
         };
         self.events.publish(event, reference);
+    }
+
+    /// Queues an Event for each workload that the `written` violations show to be blocked.
+    pub(super) fn publish_blocked(
+        &self,
+        policy: &Arc<WorkloadNetworkPolicy>,
+        written: &[Violation],
+    ) {
+        for blocked in reconcile::blocked_connections(policy, written) {
+            let key = Resource::Policy(Arc::clone(policy)).key();
+            let mut budget = self.blocked_events.lock().unwrap_or_else(PoisonError::into_inner);
+            if !budget.take(&key.namespace, &blocked.message, Instant::now()) {
+                continue;
+            }
+            drop(budget);
+            let workload = blocked.workload.and_then(|workload| self.workload_reference(&workload));
+            let event = event::Event {
+                type_: EventType::Warning,
+                reason: "ConnectionBlocked".to_owned(),
+                note: blocked.message,
+                action: "Deny".to_owned(),
+            };
+            self.events.publish(event, workload.unwrap_or_else(|| self.reference(&key)));
+        }
+    }
+
+    fn reference(&self, object: &ResourceKey) -> ObjectReference {
+        ObjectReference {
+            api_version: Some(format!("{}/{}", netenf_api::GROUP, netenf_api::VERSION)),
+            kind: Some(object.kind.as_str().to_owned()),
+            namespace: Some(object.namespace.clone()),
+            name: Some(object.name.clone()),
+            uid: self.uid(object),
+            ..ObjectReference::default()
+        }
+    }
+
+    /// `None` for a workload that is gone, or that has a kind of an operator.
+    fn workload_reference(&self, workload: &Workload) -> Option<ObjectReference> {
+        let api_version = match &*workload.kind {
+            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" => "apps/v1",
+            "Job" | "CronJob" => "batch/v1",
+            "Pod" => "v1",
+            _ => return None,
+        };
+        Some(ObjectReference {
+            api_version: Some(api_version.to_owned()),
+            kind: Some(workload.kind.to_string()),
+            namespace: Some(workload.namespace.to_string()),
+            name: Some(workload.name.to_string()),
+            uid: Some(self.enforcement.uid_of(workload)?),
+            ..ObjectReference::default()
+        })
     }
 
     fn uid(&self, object: &ResourceKey) -> Option<String> {

@@ -44,6 +44,7 @@ struct ClusterState {
     enforcer: Enforcer,
     /// Why the enforcer would refuse the companion.
     companion_refusal: Option<String>,
+    has_dns_proxy: bool,
     dry_run: DryRunSupport,
     /// What the policy selects in other namespaces.
     reach: Option<Reach>,
@@ -216,6 +217,7 @@ impl Reconciler {
                 enforcer,
                 companion: kinds.find_map(|kind| cache.native_policy(kind, key)).as_ref(),
                 companion_refusal: cluster.companion_refusal.as_deref(),
+                has_dns_proxy: cluster.has_dns_proxy,
                 outdated_nodes: &cluster.outdated_nodes,
             },
             reach: cluster.reach.as_ref(),
@@ -236,12 +238,15 @@ impl Reconciler {
             |policy| self.enforcement.of_policy(policy),
         );
         let bypassed_by = policy.as_ref().and_then(|policy| self.enforcement.bypassed_by(policy));
+        let has_dns_proxy =
+            policy.as_ref().is_some_and(|policy| self.enforcement.has_dns_proxy(policy));
         let waiting = policy.as_ref().filter(|_| self.enforcement.waits_for_nodes());
         let nodes = waiting.map(|policy| self.enforcement.node_versions(policy));
         let policy = policy.filter(|policy| has_root_namespace(policy.spec.backend));
         ClusterState {
             enforcer,
             companion_refusal,
+            has_dns_proxy,
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),

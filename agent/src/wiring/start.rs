@@ -245,6 +245,7 @@ impl Shared {
             enforcement: Arc::clone(&self.enforcement),
             refusals: Arc::default(),
             unconfirmed: Arc::default(),
+            blocked_events: Arc::default(),
         }
     }
 }

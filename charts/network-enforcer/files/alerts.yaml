@@ -9,6 +9,13 @@ groups:
     annotations:
       summary: The enforcer denies connections that a policy allows
       description: kubectl netenf violations -A lists them, and kubectl netenf demote --suspend ends the blocking.
+  - alert: NetenfConnectionsBlocked
+    expr: max by (namespace) (netenf_violations{namespace="NAMESPACE", mode="protect"}) > 0
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: Policies block connections that nobody has decided
+      description: kubectl netenf violations -A lists them. Allow or acknowledge each to end the alert.
   - alert: NetenfSourceSilent
     expr: >-
       sum by (namespace) (changes(netenf_flows_received{namespace="NAMESPACE"}[10m])) == 0

@@ -11,8 +11,8 @@
 {{- $mode := $provider.tls.mode }}
 {{- if eq $mode "auto" }}
   {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated" "logs" "generated") $name }}
-  {{- /* Generated certificates stay when cert-manager is installed later: it may lack its CSI driver. */}}
-  {{- if and $isIstio (or (include "netenf.lacksCertManager" .) (lookup "v1" "Secret" .Release.Namespace (include "netenf.name" (list . "istio-otlp")))) }}
+  {{- /* Generated certificates stay when cert-manager is installed later. */}}
+  {{- if and $isIstio (or (include "netenf.lacksCertManager" .) (include "netenf.lacksCsiDriver" .) (lookup "v1" "Secret" .Release.Namespace (include "netenf.name" (list . "istio-otlp")))) }}
     {{- $mode = "generated" }}
   {{- end }}
   {{- if $provider.tls.issuerRef.name }}{{ $mode = "issuer" }}{{ end }}
@@ -50,4 +50,9 @@ watchesSecret: {{ and (eq $mode "existingSecret") (not $isMountable) }}
 {{/* Not empty if the cluster has no cert-manager. `helm template` cannot know that: its lookup finds nothing. */}}
 {{- define "netenf.lacksCertManager" -}}
 {{- if and (not (.Capabilities.APIVersions.Has "cert-manager.io/v1")) (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the cluster lacks the CSI driver, without which pods wait for certificates of cert-manager. */}}
+{{- define "netenf.lacksCsiDriver" -}}
+{{- if and (not (lookup "storage.k8s.io/v1" "CSIDriver" "" "csi.cert-manager.io")) (lookup "v1" "Namespace" "" "kube-system") }}true{{ end }}
 {{- end }}

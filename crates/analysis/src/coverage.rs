@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Backend, Direction, Gap};
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, GapKind, LogKind, UNREPORTED, Workload, without_cluster};
@@ -69,34 +70,49 @@ pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
     found
 }
 
-/// A policy that learned nothing, with what the objects of its namespace know about the source.
+/// What the objects of a namespace know about the source.
 ///
 /// Gaps and the start of learning are stored only where traffic was learned. Without them, an outage
-/// of the source would count as silence of the workload.
-pub fn with_gaps_of_namespace(object: &Resource, neighbors: &[&Resource]) -> Resource {
-    let (Some(policy), (None, _)) = (object.as_policy(), object.learned_period()) else {
-        return object.clone();
-    };
-    let mut policy = policy.clone();
-    let starts = neighbors.iter().filter_map(|other| other.learned_period().0);
-    let status = policy.status.get_or_insert_default();
-    status.learned_since = starts.min().or(policy.metadata.creation_timestamp.as_ref()).cloned();
-    for gap in neighbors.iter().flat_map(|other| other.gaps()) {
-        let gap = match GapKind::of(&gap.reason) {
-            GapKind::Unreported => continue,
-            // A log has no lines of the pods that it cannot see, so their silence shows nothing.
-            GapKind::Incomplete(_) if object.listed_violations().next().is_none() => {
-                Gap { reason: UNREPORTED.to_owned(), ..gap.clone() }
+/// of the source would count as silence of a workload.
+#[derive(Debug)]
+pub struct NamespaceCoverage {
+    since: Option<Time>,
+    gaps: Vec<Gap>,
+}
+
+impl NamespaceCoverage {
+    /// Collects it from the `objects` of one namespace.
+    pub fn new(objects: &[&Resource]) -> Self {
+        let mut gaps = Vec::new();
+        for gap in objects.iter().flat_map(|object| object.gaps()) {
+            if GapKind::of(&gap.reason) != GapKind::Unreported && !gaps.contains(gap) {
+                gaps.push(gap.clone());
             }
-            GapKind::Incomplete(_) | GapKind::Interrupted | GapKind::Silent | GapKind::Reported => {
-                gap.clone()
-            }
-        };
-        if !status.gaps.contains(&gap) {
-            status.gaps.push(gap);
         }
+        let starts = objects.iter().filter_map(|object| object.learned_period().0);
+        Self { since: starts.min().cloned(), gaps }
     }
-    policy.into()
+
+    /// `object`, with the start and the gaps of its namespace if it is a policy that learned nothing.
+    pub fn apply_to(&self, object: &Resource) -> Resource {
+        let (Some(policy), (None, _)) = (object.as_policy(), object.learned_period()) else {
+            return object.clone();
+        };
+        let mut policy = policy.clone();
+        let status = policy.status.get_or_insert_default();
+        status.learned_since = self.since.clone().or(policy.metadata.creation_timestamp.clone());
+        let is_silent = object.listed_violations().next().is_none();
+        for mut gap in self.gaps.iter().cloned() {
+            // A log has no lines of the pods that it cannot see, so their silence shows nothing.
+            if is_silent && matches!(GapKind::of(&gap.reason), GapKind::Incomplete(_)) {
+                UNREPORTED.clone_into(&mut gap.reason);
+            }
+            if !status.gaps.contains(&gap) {
+                status.gaps.push(gap);
+            }
+        }
+        policy.into()
+    }
 }
 
 /// A line about what is not watched of these objects; `None` if nothing is known to be missing.

@@ -25,6 +25,13 @@ pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at"
 /// agent restores these rules, and keeps the mode.
 pub const REVERT_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-rules";
 
+/// Annotation on a policy: the time and the cause of the agent's last revert, for its history.
+pub const REVERTED_ANNOTATION: &str = "networkenforcer.kubewarden.io/reverted";
+
+/// Annotation on an egress policy: with `true`, Cilium's DNS proxy sees the lookups of its pods in
+/// monitor mode too, as long as an outside server is undecided or allowed by its name.
+pub const DNS_PROXY_ANNOTATION: &str = "networkenforcer.kubewarden.io/dns-proxy";
+
 /// Annotation on a policy: it is not enforced, whatever its mode. The value says since when, and why.
 pub const SUSPENDED_ANNOTATION: &str = "networkenforcer.kubewarden.io/suspended";
 

@@ -254,6 +254,8 @@ enum Dependent {
 
 #[derive(Debug, Clone, Default, PartialEq)]
 struct WorkloadEntry {
+    /// That of its own object.
+    uid: Option<Box<str>>,
     selector: Selector,
     /// The labels that the selector leaves out because they change.
     left_out: Keys,

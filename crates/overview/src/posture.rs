@@ -16,9 +16,11 @@ use crate::report::{Counts, NamespaceSummary, NextStep, Posture, Postures};
 use crate::traffic::Traffic;
 
 mod probes;
+mod running;
 
 use probes::Probes;
 pub(crate) use probes::{PUBLIC_IPV4, PUBLIC_IPV6};
+use running::Running;
 
 /// The rank of a step for a workload that has no proposal.
 const WITHOUT_PROPOSAL: u8 = 4;
@@ -35,6 +37,7 @@ pub(crate) struct Status {
 /// The status of each workload.
 pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Status> {
     let mut probes = Probes::new(cluster);
+    let running = Running::new(cluster);
     let mut clients = vec![0; cluster.members.len()];
     for server in traffic.links.iter().filter_map(|link| link.members[1]) {
         clients[server] += 1;
@@ -46,7 +49,7 @@ pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Stat
             of_pods.min().unwrap_or(Posture::HostNetwork)
         });
         let steps = [(Direction::Ingress, ingress), (Direction::Egress, egress)];
-        let steps = steps.into_iter().filter_map(|side| next_step(cluster, member, side));
+        let steps = steps.into_iter().filter_map(|side| next_step(cluster, &running, member, side));
         let next = steps.min_by_key(|step| step.rank);
         Status { postures: Postures { ingress, egress }, next, clients }
     };
@@ -113,6 +116,7 @@ fn count(postures: impl Iterator<Item = Posture>) -> Counts {
 
 fn next_step(
     cluster: &Cluster<'_>,
+    running: &Running<'_>,
     member: &Member<'_>,
     (direction, posture): (Direction, Posture),
 ) -> Option<NextStep> {
@@ -138,6 +142,15 @@ fn next_step(
     let is_selected = || {
         cluster.reach.policies_of(direction, &member.pods[0]).any(|policy| policy.tier.isolates())
     };
+    let is_open_by_policies = match resource.map(|found| found.mode()) {
+        Some(Some(Mode::Protect)) | None => is_selected(),
+        Some(Some(Mode::Monitor) | None) => false,
+    };
+    if !is_open_by_policies
+        && let Some(step) = running.next_step(member, direction, resource.copied())
+    {
+        return Some(step);
+    }
     let (rank, reason, command) = match resource.map(|found| (found.mode(), found)) {
         Some((_, policy)) if policy.suspension().is_some() => {
             (0, format!("{side} is suspended"), stored(Subcommand::Promote, &["--resume"]))
@@ -171,7 +184,7 @@ fn next_step(
                 }
             }
         }
-        Some((Some(Mode::Protect), _)) | None if is_selected() => {
+        Some((Some(Mode::Protect), _)) | None if is_open_by_policies => {
             let command = explain_command(cluster, member);
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
         }

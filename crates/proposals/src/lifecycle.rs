@@ -71,7 +71,7 @@ pub use prune::{prune, restore_pruned};
 pub use refusal::{Refusal, RefusalReason};
 pub use refuse::{RuleKey, refuse};
 pub use resource::{Resource, ResourceKey, ResourceKind};
-pub use revert::{has_time_limit, set_time_limit};
+pub use revert::{end_of_trial, has_time_limit, note_revert, set_time_limit, unrecorded_revert};
 pub(crate) use rule_evidence::port_of;
 pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
 pub use state::State;

@@ -31,6 +31,7 @@ use crate::backend::authorization_policy::is_eased;
 use crate::lifecycle::{Refusal, RefusalReason, Resource, ResourceKind, check_fields};
 
 mod companion;
+pub mod dns_proxy;
 mod extended;
 pub mod manual;
 

@@ -18,6 +18,7 @@ use netenf_proposals::native_policy::NativePolicy;
 
 mod acknowledgement;
 mod application;
+mod blocked;
 mod condition;
 mod decisions;
 mod effect;
@@ -36,6 +37,7 @@ use condition::{ConditionStatus, ConditionUpdate};
 
 pub use acknowledgement::reconcile_acknowledgements;
 pub use application::Applications;
+pub use blocked::{BlockedConnection, blocked_connections};
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};

@@ -91,6 +91,7 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
         DesiredObject::Object(object) => {
             object.add_extended_rules(&state.policy.spec, state.extended.enforcer)
         }
+        DesiredObject::Absent => state.dns_proxy(),
         _ => None,
     };
     let write = native_policy::write_step(&desired, stored, state.policy.mode_in_force());

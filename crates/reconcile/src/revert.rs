@@ -6,7 +6,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
 use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
-use netenf_proposals::lifecycle::{Resource, delivered_by, restore_pruned, set_time_limit};
+use netenf_proposals::lifecycle::{
+    Resource, delivered_by, note_revert, restore_pruned, set_time_limit,
+};
 use netenf_proposals::text::describe_unexpected_denials;
 
 use crate::{ManagedObject, Step};
@@ -20,21 +22,22 @@ pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step>
     let (after, at) = (annotation(REVERT_AFTER_ANNOTATION), annotation(REVERT_AT_ANNOTATION));
     // Each sync restores a limit that is in Git, which must not move the deadline.
     let is_from_git = delivered_by(&policy.metadata).is_some();
+    let revert = |cause: &str| revert(policy, cause, now);
     match (policy.spec.mode, after, at) {
-        (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone(), None)],
+        (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone().into(), None)],
         (Mode::Protect, Some(after), _) if at.is_none() || !is_from_git => {
             match parse_duration(after).and_then(|after| now.0.checked_add(after).ok()) {
-                Some(deadline) => vec![set_deadline(policy.clone(), Some(deadline))],
-                None => revert(policy, &format!("{after:?} is not a duration such as 10m")),
+                Some(deadline) => vec![set_deadline(policy.clone().into(), Some(deadline))],
+                None => revert(&format!("{after:?} is not a duration such as 10m")),
             }
         }
         (_, _, None) => Vec::new(),
         (Mode::Protect, _, Some(at)) => match at.parse::<Timestamp>() {
             Ok(deadline) if now.0 < deadline => {
-                unexpected_denials(policy).map(|cause| revert(policy, &cause)).unwrap_or_default()
+                unexpected_denials(policy).map(|cause| revert(&cause)).unwrap_or_default()
             }
-            Ok(_) => revert(policy, &format!("protect mode was not confirmed by {at}")),
-            Err(_) => revert(policy, &format!("{at:?} is not a time")),
+            Ok(_) => revert(&format!("protect mode was not confirmed by {at}")),
+            Err(_) => revert(&format!("{at:?} is not a time")),
         },
     }
 }
@@ -47,8 +50,7 @@ fn unexpected_denials(policy: &WorkloadNetworkPolicy) -> Option<String> {
     )
 }
 
-fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> Step {
-    let mut policy = Resource::from(policy);
+fn set_deadline(mut policy: Resource, deadline: Option<Timestamp>) -> Step {
     policy.set_annotation(REVERT_AFTER_ANNOTATION, None);
     if deadline.is_none() {
         set_time_limit(&mut policy, None);
@@ -57,13 +59,11 @@ fn set_deadline(policy: WorkloadNetworkPolicy, deadline: Option<Timestamp>) -> S
     Step::Replace(ManagedObject::CustomResource(policy))
 }
 
-fn revert(policy: &WorkloadNetworkPolicy, cause: &str) -> Vec<Step> {
+fn revert(policy: &WorkloadNetworkPolicy, cause: &str, now: &Time) -> Vec<Step> {
     if let Some(mut restored) = restore_pruned(&policy.clone().into()) {
-        let event = Step::event(
-            restored.key(),
-            ConditionReason::Reverted,
-            &format!("restored the pruned rules: {cause}"),
-        );
+        let message = format!("restored the pruned rules: {cause}");
+        let event = Step::event(restored.key(), ConditionReason::Reverted, &message);
+        note_revert(&mut restored, now, &message);
         let spec = Step::Replace(ManagedObject::CustomResource(restored.clone()));
         restored.metadata_mut().resource_version = None;
         return vec![spec, Step::ReplaceStatus(restored), event];
@@ -80,6 +80,8 @@ fn revert(policy: &WorkloadNetworkPolicy, cause: &str) -> Vec<Step> {
             .entry(SUSPENDED_ANNOTATION.to_owned())
             .or_insert_with(|| format!("because {cause}"));
     }
+    let mut policy = Resource::from(policy);
+    note_revert(&mut policy, now, &message);
     vec![set_deadline(policy, None), event]
 }
 

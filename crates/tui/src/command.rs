@@ -4,12 +4,9 @@ use std::collections::BTreeSet;
 
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_analysis::violation_list::ViolationFilter;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{DemotionTarget, DenyAll, Resource, ResourceKind, Stored};
-use netenf_workflow::{
-    self as workflow, AcknowledgeRequest, AllowBy, Plan, PromoteRequest, StoreView,
-};
+use netenf_workflow::{self as workflow, AllowBy, ConnectionRef, Plan, PromoteRequest, StoreView};
 
 use crate::line::Line;
 use crate::write_plan::WritePlan;
@@ -31,7 +28,7 @@ pub struct Command {
     /// The objects that its dry run gave. It must not write other rules.
     pub results: Vec<Resource>,
     pub(crate) verb: Verb,
-    /// IDs of violations. Without any, the command names the objects.
+    /// IDs of connections. Without any, the command names the objects.
     pub(crate) violations: Vec<String>,
     /// The reason of an acknowledgement.
     pub(crate) reason: String,
@@ -102,18 +99,21 @@ impl Command {
     ) -> Result<Plan, S::Error> {
         let selected: Vec<&Stored> =
             self.objects.iter().filter_map(|object| store.find(&object.key())).collect();
-        let (ids, namespace) = (self.violations.as_slice(), self.namespace());
+        let connections: Vec<_> = self.violations.iter().cloned().map(ConnectionRef::Id).collect();
         match self.verb {
             Verb::Promote(mode) => {
                 workflow::promote(store, &selected, &self.promotion(mode), read_traffic)
             }
             Verb::Demote(target) => workflow::demote(store, &selected, target),
-            Verb::Allow => workflow::allow(store, ids, namespace, AllowBy::Narrowest),
+            Verb::Allow => workflow::allow_connections(
+                store,
+                &read_traffic()?,
+                &connections,
+                AllowBy::Narrowest,
+            ),
             Verb::Acknowledge => {
-                let filter = ViolationFilter { within: namespace, ..ViolationFilter::default() };
-                let request =
-                    AcknowledgeRequest { filter, ids: Some(ids), reason: Some(&self.reason) };
-                Ok(workflow::acknowledge(store, &selected, &request))
+                let reason = Some(&*self.reason);
+                workflow::block_connections(store, &read_traffic()?, &connections, reason)
             }
         }
     }
@@ -212,7 +212,7 @@ impl Command {
 
     fn names(&self) -> Vec<String> {
         if !self.violations.is_empty() {
-            return self.violations.iter().map(|id| format!("violation/{id}")).collect();
+            return self.violations.clone();
         }
         let has_namespace = self.namespace().is_some();
         let name = |object: &Resource| {

@@ -6,6 +6,9 @@ use netenf_policy::{Labels, Selector};
 use netenf_proposals::label_selector;
 use regex_lite::{Regex, RegexBuilder};
 
+/// The direction of a row for both ends of a connection.
+pub(crate) const BOTH_DIRECTIONS: &str = "both";
+
 /// Selects rows. The empty filter selects all.
 #[derive(Debug, Clone, Default)]
 pub struct Filter {
@@ -117,7 +120,11 @@ impl Term {
                 letters.chars().all(|letter| rest.any(|character| character == letter))
             }
             Self::Labels(selector) => selector.matches(&fields.labels),
-            Self::Direction(prefix) => fields.direction.starts_with(prefix),
+            Self::Direction(prefix) => {
+                let is_either = fields.direction == BOTH_DIRECTIONS
+                    && ["ingress", "egress"].iter().any(|name| name.starts_with(prefix));
+                is_either || fields.direction.starts_with(prefix)
+            }
             Self::State(prefix) => fields.state.starts_with(prefix),
             Self::Peer(name) => fields.peers.contains(name),
             Self::Port(port) => port.is_some_and(|port| {

@@ -18,6 +18,7 @@ use netenf_proposals::text::{
 use netenf_proposals::{advice, render};
 
 use crate::decide::record_cleared_entries;
+use crate::default_deny::is_default_deny;
 use crate::hops;
 use crate::identifier;
 use crate::message::{Level, RequestError};
@@ -72,6 +73,12 @@ pub fn allow<S: StoreView>(
     let mut covered: Vec<String> = Vec::new();
     for id in ids.iter().map(|id| identifier::parse(id)) {
         let stored = find_object(store, id, namespace)?;
+        if is_default_deny(&stored.object) {
+            let message =
+                format!("a rule in the {} would be for all future workloads", stored.object.key());
+            let hint = advice!["give its workload policies with ", Subcommand::Allow.with([id])];
+            return Err(RequestError::new(message, hint).into());
+        }
         let position = changed.iter().position(|(other, ..)| std::ptr::eq(*other, stored));
         let position = position.unwrap_or_else(|| {
             changed.push((stored, stored.object.clone(), Vec::new()));

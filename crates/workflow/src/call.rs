@@ -3,46 +3,37 @@
 //! Uncovered items and violations belong to one policy. A person decides about the client, the server
 //! and the port, so these have one ID, whatever found them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::monitor::{DeniedTraffic, to_violation};
 use netenf_analysis::preflight::{Outlook, end_name, find_uncovered};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
-use netenf_api::{Direction, Mode, PeerRef, Protocol, Violation};
-use netenf_learn::name::short_hash;
+use netenf_api::{Direction, Mode, PeerRef, Protocol, UncoveredPeer, Violation};
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::peer::{is_listed_peer, violation_peer};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored, is_id_match};
 use netenf_proposals::render;
-use netenf_proposals::text::{pluralize, port_name};
+use netenf_proposals::text::pluralize;
 
 mod entry;
+mod hidden_network;
+mod key;
 mod peer;
 
 pub use entry::Opening;
 pub(crate) use entry::{Entry, Listing};
-
-/// With this many ports between a client and a server, all of them are one connection.
-const PORTS_OF_SCAN: usize = 10;
+pub use key::{ConnectionGroup, ConnectionKey, group_by_connection};
+pub use peer::workload_of;
 
 /// Nobody can review all ports of a scan, so one command never opens them.
 pub(crate) const ADVICE_FOR_SCAN: &str = "allow each needed port with --from and --to";
 
 /// What a person is asked about: one port between a client and a server, or all ports of a scan.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Connection {
-    /// The same at both ends.
-    pub id: String,
-    /// The name of the client.
-    pub client: String,
-    /// The name of the server.
-    pub server: String,
-    /// Never empty.
-    calls: Vec<Call>,
-}
+pub struct Connection(ConnectionGroup<Call>);
 
 /// A client, a server and a port, and the policies that deny them.
 #[derive(Debug, Clone, PartialEq)]
@@ -54,6 +45,8 @@ pub(crate) struct Call {
     pub(crate) entries: Vec<Entry>,
     /// The object and the field that declare it.
     declared_in: Option<String>,
+    /// The names of the peers that are known behind a hidden network.
+    known_peers: BTreeSet<String>,
 }
 
 /// Calls by the names of their client and server, and by their port.
@@ -68,20 +61,29 @@ impl Connection {
         text.starts_with('c')
     }
 
+    /// The same at both ends.
+    pub fn id(&self) -> &str {
+        &self.0.id
+    }
+
+    /// The name of the client.
+    pub fn client(&self) -> &str {
+        &self.0.client
+    }
+
+    /// The name of the server.
+    pub fn server(&self) -> &str {
+        &self.0.server
+    }
+
     /// The port and the protocol, or the number of ports and the first ones.
     pub fn ports(&self) -> String {
-        match &self.calls[..] {
-            [call] => port_name(call.port, None, call.protocol),
-            calls => {
-                let names = calls.iter().map(|call| port_name(call.port, None, call.protocol));
-                format!("{} ({})", pluralize(calls.len(), "port"), list_some(names, 3))
-            }
-        }
+        self.0.describe_ports()
     }
 
     /// How many connections were seen.
     pub fn count(&self) -> i64 {
-        self.calls.iter().map(Call::count).fold(0, i64::saturating_add)
+        self.0.members.iter().map(Call::count).fold(0, i64::saturating_add)
     }
 
     /// Whether a policy in protect mode has denied it.
@@ -92,7 +94,7 @@ impl Connection {
     /// Why it is known.
     pub fn evidence(&self) -> String {
         let times = pluralize(usize::try_from(self.count()).unwrap_or(usize::MAX), "time");
-        let declared = self.calls.iter().find_map(|call| call.declared_in.as_ref());
+        let declared = self.0.members.iter().find_map(|call| call.declared_in.as_ref());
         let seen = match (self.was_blocked(), self.count()) {
             (true, _) => format!("blocked {times}"),
             (false, 0) => "not seen yet".to_owned(),
@@ -101,12 +103,15 @@ impl Connection {
             }
             (false, _) => format!("seen {times}"),
         };
+        let is_guessed = self.0.members.iter().any(|call| !call.known_peers.is_empty());
+        let seen =
+            if is_guessed { format!("{seen}, but the source hides the address") } else { seen };
         declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
     }
 
     /// The narrowest way to allow it that works at each end.
     pub fn opening(&self) -> Opening {
-        if self.calls.len() > 1 {
+        if self.0.is_scan() {
             return Opening::Impossible(format!("{ADVICE_FOR_SCAN}. To keep the others blocked"));
         }
         self.entries().map(|entry| &entry.opening).max().cloned().unwrap_or(Opening::Narrowest)
@@ -120,13 +125,13 @@ impl Connection {
     }
 
     fn entries(&self) -> impl Iterator<Item = &Entry> {
-        self.calls.iter().flat_map(|call| &call.entries)
+        self.0.members.iter().flat_map(|call| &call.entries)
     }
 }
 
 impl fmt::Display for Connection {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} -> {} {}", self.client, self.server, self.ports())
+        self.0.fmt(formatter)
     }
 }
 
@@ -138,13 +143,61 @@ impl Call {
         protocol: Protocol,
         port: Option<u16>,
     ) -> Self {
-        Self { client, server, protocol, port, entries: Vec::new(), declared_in: None }
+        Self {
+            client,
+            server,
+            protocol,
+            port,
+            entries: Vec::new(),
+            declared_in: None,
+            known_peers: BTreeSet::new(),
+        }
+    }
+
+    /// The call of an uncovered item; `None` if its object has no direction.
+    fn of_item(object: &Resource, item: &UncoveredPeer) -> Option<Self> {
+        // An item that was never seen comes from a manifest, and has a decision of its own.
+        let network = hidden_network::of_address(object, &item.peer, (item.protocol, item.port))
+            .filter(|_| item.first_seen.is_some());
+        let (client, server) = render::learned_direction(object.direction()?)
+            .subject_and_peer(subject(object), network.unwrap_or(&item.peer).clone());
+        Some(Self::new(client, server, item.protocol, item.port))
+    }
+
+    fn of_violation(policy: &Resource, violation: &Violation) -> Self {
+        let Violation { source, dest, protocol, dst_port, .. } = violation;
+        let (seen, transport) = (violation_peer(violation), (*protocol, *dst_port));
+        // An uncovered item knows more, such as that a node only forwards a node port.
+        let item = policy.uncovered().iter().find(|item| {
+            (item.protocol, item.port) == transport && is_listed_peer(&item.peer, seen)
+        });
+        let peer = item.map_or(seen, |item| &item.peer);
+        let peer = hidden_network::of_address(policy, peer, transport).unwrap_or(peer).clone();
+        match violation.direction {
+            Direction::Ingress => Self::new(peer, dest.clone(), *protocol, *dst_port),
+            Direction::Egress => Self::new(source.clone(), peer, *protocol, *dst_port),
+        }
+    }
+
+    fn key(&self) -> ConnectionKey {
+        let (client, server) = self.names();
+        ConnectionKey { client, server, port: self.port, protocol: self.protocol }
     }
 
     /// The ID of the connection with only this call.
     pub(crate) fn id(&self) -> String {
+        self.key().id()
+    }
+
+    /// The names of the client and the server, with the known peers in place of a hidden network.
+    pub(crate) fn shown_names(&self) -> (String, String) {
         let (client, server) = self.names();
-        connection_id(&client, &server, &port_name(self.port, None, self.protocol))
+        let known = list_some(&self.known_peers, 3);
+        match hidden_network::hidden_end(self).filter(|_| !known.is_empty()) {
+            Some(Direction::Ingress) => (known, server),
+            Some(Direction::Egress) => (client, known),
+            None => (client, server),
+        }
     }
 
     /// The names of the client and the server.
@@ -162,12 +215,13 @@ impl Call {
         self.entries.iter().any(|entry| entry.item.accepted)
     }
 
-    /// Both ends count the same connections, and so do a policy's violations and uncovered items.
+    /// Both ends count the same connections, and so do a policy's violations and uncovered items,
+    /// and its entries for a hidden network and for the addresses in it.
     fn count(&self) -> i64 {
         let mut counts = BTreeMap::<_, i64>::new();
         for Entry { object, item, listing, .. } in &self.entries {
-            let count =
-                counts.entry((object, matches!(listing, Listing::Violation(_)))).or_default();
+            let is_violation = matches!(listing, Listing::Violation(_));
+            let count = counts.entry((object, is_violation, &item.peer.kind)).or_default();
             *count = count.saturating_add(item.count);
         }
         counts.into_values().max().unwrap_or_default()
@@ -197,6 +251,11 @@ impl Calls {
             }
         }
         calls
+            .0
+            .values_mut()
+            .flat_map(BTreeMap::values_mut)
+            .for_each(hidden_network::use_known_peers);
+        calls
     }
 
     /// What `policies` and the other `stored` objects list, and the recorded and declared calls that
@@ -225,11 +284,16 @@ impl Calls {
                 call.entries.extend(Entry::unlisted(policy, call, index));
             }
         }
+        let find = |key: &ResourceKey| {
+            let policy = by_name.get(&(key.namespace.clone(), key.name.clone())).copied();
+            policy.or_else(|| Some(&Stored::find(stored, key)?.object))
+        };
+        hidden_network::join_declared(&mut calls, &peer::certain_calls(traffic), index, find);
         calls
     }
 
     /// Adds all recorded and declared calls without evaluating them, so that their IDs are found.
-    pub(crate) fn add_known(&mut self, traffic: &RecordedTraffic) {
+    pub(crate) fn add_known(&mut self, stored: &[Stored], traffic: &RecordedTraffic) {
         for edge in &traffic.edges {
             self.get_or_insert(peer::recorded_call(edge));
         }
@@ -238,6 +302,8 @@ impl Calls {
                 self.get_or_insert(call);
             }
         }
+        let find = |key: &ResourceKey| Some(&Stored::find(stored, key)?.object);
+        hidden_network::join_declared(self, &peer::certain_calls(traffic), &traffic.index, find);
     }
 
     /// The known call with the same ends and port, or else `call`.
@@ -252,33 +318,21 @@ impl Calls {
 
     /// The connections that nobody has decided, and that a `wanted` object denies.
     pub(crate) fn undecided(&self, wanted: impl Fn(&ResourceKey) -> bool) -> Vec<Connection> {
-        let mut connections = Vec::new();
-        for ((client, server), calls) in &self.0 {
-            let undecided = calls.values().filter(|call| {
-                !call.is_blocked_on_purpose()
-                    && call.entries.iter().any(|entry| wanted(&entry.object))
-            });
-            let calls: Vec<Call> = undecided.cloned().collect();
-            let connection = |id, calls| Connection {
-                id,
-                client: client.clone(),
-                server: server.clone(),
-                calls,
-            };
-            if calls.len() >= PORTS_OF_SCAN {
-                connections.push(connection(scan_id(client, server), calls));
-            } else {
-                connections.extend(calls.into_iter().map(|call| connection(call.id(), vec![call])));
-            }
+        let undecided = self.iter().filter(|call| {
+            !call.is_blocked_on_purpose() && call.entries.iter().any(|entry| wanted(&entry.object))
+        });
+        let mut groups = group_by_connection(undecided.map(|call| (call.key(), call.clone())));
+        for group in groups.iter_mut().filter(|group| !group.is_scan()) {
+            (group.client, group.server) = group.members[0].shown_names();
         }
-        connections
+        groups.into_iter().map(Connection).collect()
     }
 
     /// The calls of each connection with this ID, which may be shortened.
     pub(crate) fn find(&self, id: &str) -> Vec<Vec<Call>> {
         let mut found = Vec::new();
         for ((client, server), calls) in &self.0 {
-            if is_id_match(&scan_id(client, server), id) {
+            if is_id_match(&key::scan_id(client, server), id) {
                 found.push(calls.values().cloned().collect());
             }
             let matching = calls.values().filter(|call| is_id_match(&call.id(), id));
@@ -288,30 +342,15 @@ impl Calls {
     }
 
     fn add_uncovered(&mut self, object: &Resource) {
-        let Some(direction) = object.direction() else { return };
-        let own = subject(object);
         for item in object.uncovered() {
-            let (client, server) = render::learned_direction(direction)
-                .subject_and_peer(own.clone(), item.peer.clone());
-            let call = self.get_or_insert(Call::new(client, server, item.protocol, item.port));
-            call.entries.push(Entry::of_item(object, item.clone(), Listing::Uncovered));
+            let Some(call) = Call::of_item(object, item) else { continue };
+            let entry = Entry::of_item(object, item.clone(), Listing::Uncovered);
+            self.get_or_insert(call).entries.push(entry);
         }
     }
 
     fn add_violation(&mut self, object: &Resource, entry: Entry, violation: &Violation) {
-        let Violation { source, dest, protocol, dst_port, .. } = violation;
-        // An uncovered item knows more, such as that a node only forwards a node port.
-        let item = object.uncovered().iter().find(|item| {
-            (item.protocol, item.port) == (*protocol, *dst_port)
-                && is_listed_peer(&item.peer, violation_peer(violation))
-        });
-        let mut call = Call::new(source.clone(), dest.clone(), *protocol, *dst_port);
-        match (item, violation.direction) {
-            (Some(item), Direction::Ingress) => call.client = item.peer.clone(),
-            (Some(item), Direction::Egress) => call.server = item.peer.clone(),
-            (None, _) => {}
-        }
-        self.get_or_insert(call).entries.push(entry);
+        self.get_or_insert(Call::of_violation(object, violation)).entries.push(entry);
     }
 
     fn add_denied(&mut self, policy: &Resource, denied: &DeniedTraffic, index: &Index) {
@@ -325,12 +364,4 @@ impl Calls {
             call.entries.push(entry);
         }
     }
-}
-
-fn connection_id(client: &str, server: &str, ports: &str) -> String {
-    format!("c{}", short_hash(&format!("{client} {server} {ports}")))
-}
-
-fn scan_id(client: &str, server: &str) -> String {
-    connection_id(client, server, "*")
 }

@@ -81,7 +81,7 @@ fn warn_of_blocked<'a>(policies: impl Iterator<Item = &'a Resource>) -> Option<U
     let mut blocked = Calls::listed(policies, &Index::default()).undecided(|_| true);
     blocked.retain(crate::call::Connection::was_blocked);
     blocked.first()?;
-    let names = blocked.iter().map(|connection| format!("{connection} [{}]", connection.id));
+    let names = blocked.iter().map(|connection| format!("{connection} [{}]", connection.id()));
     let text = format!("the trial has blocked {}", list_some(names, MAX_BLOCKED));
     let hint = advice!["if one is needed, run ", Subcommand::Allow.with(["ID"])];
     Some(Level::Warning.message(text).with_hint(hint))

@@ -1,10 +1,9 @@
 //! The two decisions about a connection. Each changes the policies at both of its ends.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::slice;
 
 use netenf_analysis::endpoint::EndpointPattern;
-use netenf_analysis::fit::workload_of;
 use netenf_analysis::preflight::peer_of_pattern;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Direction;
@@ -12,13 +11,13 @@ use netenf_learn::{BLOCKED_NOTE, Note};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{
-    self, Acknowledgement, Refusal, Resource, ResourceKey, Selection, Verb,
+    self, Acknowledgement, Refusal, Resource, Selection, Verb, is_id_match,
 };
 use netenf_proposals::text::{Subcommand, port_name};
 use netenf_proposals::{advice, render};
 
 use crate::allow::{AllowBy, allow_entry, check_enforceable};
-use crate::call::{self, Call, Calls, Entry, Listing, Opening};
+use crate::call::{self, Call, Calls, ConnectionKey, Entry, Listing, Opening, workload_of};
 use crate::decide::record_cleared_entries;
 use crate::default_deny::is_default_deny;
 use crate::identifier;
@@ -26,7 +25,11 @@ use crate::message::{Level, RequestError};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
+mod changes;
+mod new_workload;
 mod unlisted;
+
+use changes::{Changed, Changes};
 
 /// How the user names a connection.
 #[derive(Debug, Clone, PartialEq)]
@@ -44,10 +47,6 @@ pub enum ConnectionRef {
     },
 }
 
-/// The changed copies of stored objects, each with the IDs of the connections that changed it.
-#[derive(Default)]
-struct Changes(BTreeMap<ResourceKey, (Resource, Vec<String>)>);
-
 /// Adds the rules that each connection needs at each end and on each hop. Fails if one is refused.
 pub fn allow_connections<S: StoreView>(
     store: &S,
@@ -56,12 +55,14 @@ pub fn allow_connections<S: StoreView>(
     by: AllowBy<'_>,
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut changes) = (Plan::default(), Changes::default());
-    for calls in find(store, traffic, connections)? {
-        let [call] = &calls[..] else {
+    for mut calls in find(store, traffic, connections)? {
+        let [call] = &mut calls[..] else {
             let (client, server) = calls[0].names();
             let message = format!("{client} -> {server} has {} ports, as a scan does", calls.len());
             return Err(RequestError::new(message, call::ADVICE_FOR_SCAN).into());
         };
+        new_workload::move_entries(store, &traffic.index, call, &mut changes, &mut plan)?;
+        let call = &*call;
         let mut opened = Vec::new();
         for entry in call.entries.iter().filter(|entry| store.may_change(&entry.object.namespace)) {
             require_choice(call, entry, by)?;
@@ -75,14 +76,52 @@ pub fn allow_connections<S: StoreView>(
         plan.warnings.extend(ask_owner(store, call));
         plan.follow_ups.push(Level::Info.message(describe(call, &opened, by)));
     }
-    for (key, (object, ids)) in changes.0 {
-        let Some(stored) = store.find(&key) else { continue };
-        plan.warnings.extend(check_enforceable(store, &stored.object, &object)?);
-        record_cleared_entries(store, &stored.object, &object, &mut plan)?;
-        plan.add_result(key, format!("allows {}", summary(&ids)));
-        plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", summary(&ids)));
+    let deleted = std::mem::take(&mut changes.deleted);
+    for Changed { before, after, ids } in changes.into_ordered() {
+        let (key, ids) = (after.key(), summary(&ids));
+        let is_new = store.find(&key).is_none();
+        plan.warnings.extend(check_enforceable(store, &before, &after)?);
+        if !is_new {
+            record_cleared_entries(store, &before, &after, &mut plan)?;
+        }
+        let mut results = Vec::new();
+        if let Some(mode) = after.mode().filter(|mode| is_new || before.mode() != Some(*mode)) {
+            results.push(format!("{} ({mode})", if is_new { "created" } else { "promoted" }));
+        }
+        if !ids.is_empty() {
+            results.push(format!("allows {ids}"));
+        }
+        if !results.is_empty() {
+            plan.add_result(key, results.join(", "));
+        }
+        if is_new || after != before {
+            let record = if ids.is_empty() {
+                "for a new workload".to_owned()
+            } else {
+                format!("allowed {ids}")
+            };
+            plan.write(store, after, Verb::Allow, record);
+        }
     }
+    plan.operations.extend(deleted.iter().filter_map(|key| Some(store.find(key)?.delete())));
     Ok(plan)
+}
+
+/// The connections of `ids`, if all are violations of a default-deny. No single policy can allow these.
+pub fn connections_of_new_workloads(
+    store: &impl StoreView,
+    ids: &[String],
+) -> Option<Vec<ConnectionRef>> {
+    let objects = store.objects().iter().map(|stored| &stored.object);
+    let closing: Vec<&Resource> = objects.filter(|object| is_default_deny(object)).collect();
+    let connection = |id: &String| {
+        closing.iter().find_map(|policy| {
+            let mut violations = policy.listed_violations();
+            let found = violations.find(|known| is_id_match(&known.id, identifier::parse(id)))?;
+            Some(ConnectionRef::Id(ConnectionKey::of_violation(policy, found).id()))
+        })
+    };
+    ids.iter().map(connection).collect()
 }
 
 /// Stores at each end that the connections stay blocked. Without a `reason` it removes that decision.
@@ -115,17 +154,17 @@ pub fn block_connections<S: StoreView>(
             }
         }
     }
-    if changes.0.is_empty() {
+    let changes = changes.into_ordered();
+    if changes.is_empty() {
         plan.follow_ups.push(Level::Info.message("nothing to change"));
     }
-    for (key, (object, ids)) in changes.0 {
-        let Some(stored) = store.find(&key) else { continue };
+    for Changed { after, ids, .. } in changes {
         let (text, ids) =
             (if reason.is_some() { "keeps" } else { "no longer keeps" }, summary(&ids));
         let text = format!("{text} {ids} blocked");
         let record = reason.map_or_else(|| text.clone(), |reason| format!("{text}: {reason}"));
-        plan.replace(store, stored, object, Verb::Acknowledge, record.replace('\n', " "));
-        plan.add_result(key, text);
+        plan.add_result(after.key(), text);
+        plan.write(store, after, Verb::Acknowledge, record.replace('\n', " "));
     }
     Ok(plan)
 }
@@ -139,21 +178,21 @@ pub(crate) fn open<S: StoreView>(
     by: AllowBy<'_>,
     plan: &mut Plan,
 ) -> Result<(), S::Error> {
-    if is_default_deny(object) {
-        let message = format!("a rule in the {} would be for all future workloads", entry.object);
-        let command = Subcommand::Promote.with([format!("namespace/{}", entry.object.namespace)]);
-        let hint = advice!["give the workload its own policies with ", command];
-        return Err(RequestError::new(message, hint).into());
-    }
     if entry.listing == Listing::Missing {
         object.uncovered_mut().push(entry.item.clone());
     } else if !identifier::is_listed(object, &entry.item.id) {
         // The rule for an earlier entry covers it.
         return Ok(());
     }
-    let by =
-        if by == AllowBy::Narrowest && entry.opening == Opening::Name { AllowBy::Name } else { by };
+    let by = match (by, &entry.opening) {
+        (AllowBy::Narrowest, Opening::Name) => AllowBy::Name,
+        (AllowBy::Narrowest, Opening::Addresses(blocks)) => AllowBy::Networks(blocks),
+        (by, _) => by,
+    };
     let read_index = || Ok(Some(index).filter(|index| !index.is_empty()));
+    // The entries of the known addresses have written the same rules, and given the warnings.
+    let plan =
+        if matches!(entry.opening, Opening::Addresses(_)) { &mut Plan::default() } else { plan };
     *object = allow_entry(store, read_index, object, &entry.item.id, by, plan)?.object;
     Ok(())
 }
@@ -194,26 +233,6 @@ pub(crate) fn with_decision(
     lifecycle::accept_uncovered(&object, Selection::Ids(slice::from_ref(id)))
 }
 
-impl Changes {
-    /// The copy of the object of `entry`.
-    fn object(
-        &mut self,
-        store: &impl StoreView,
-        entry: &Entry,
-        call: &Call,
-    ) -> Result<&mut Resource, RequestError> {
-        let stored = store.find(&entry.object).ok_or_else(|| {
-            RequestError::new(format!("the {} is gone", entry.object), "repeat the command")
-        })?;
-        let copy = || (stored.object.clone(), Vec::new());
-        let (object, ids) = self.0.entry(entry.object.clone()).or_insert_with(copy);
-        if !ids.contains(&call.id()) {
-            ids.push(call.id());
-        }
-        Ok(object)
-    }
-}
-
 /// The calls of each connection, with an entry for each end that denies them.
 fn find(
     store: &impl StoreView,
@@ -222,7 +241,7 @@ fn find(
 ) -> Result<Vec<Vec<Call>>, RequestError> {
     let index = &traffic.index;
     let mut known = Calls::listed(store.objects().iter().map(|stored| &stored.object), index);
-    known.add_known(traffic);
+    known.add_known(store.objects(), traffic);
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
     for connection in connections {
         let mut calls = match connection {
@@ -329,7 +348,7 @@ fn ask_owner(store: &impl StoreView, call: &Call) -> Option<crate::UserMessage> 
 
 /// Says what the rules for `opened` allow.
 fn describe(call: &Call, opened: &[&Entry], by: AllowBy<'_>) -> String {
-    let ((client, server), port) = (call.names(), port_name(call.port, None, call.protocol));
+    let ((client, server), port) = (call.shown_names(), port_name(call.port, None, call.protocol));
     let Some(widest) = opened.iter().map(|entry| &entry.opening).max() else {
         return format!(
             "nothing to change: no policy that you may change denies {client} -> {server} {port}"

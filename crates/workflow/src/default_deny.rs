@@ -6,24 +6,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{
-    Backend, Direction, Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposalSpec,
-};
+use netenf_api::{Backend, Direction, Mode};
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::label;
 use netenf_learn::wording::list_some;
 use netenf_objects::{Index, translation};
-use netenf_policy::{Operator, Requirement, Selector};
-use netenf_proposals::lifecycle::{Change, Resource, ResourceKey, Stored, Verb, has_rules};
-use netenf_proposals::render;
+use netenf_policy::{Labels, Operator, Requirement, Selector};
+use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::{render, text};
 
 use crate::message::Level;
+use crate::new_policy;
 use crate::plan::Plan;
-
 use crate::store_view::StoreView;
 
 const POLICIES: [(&str, Direction); 2] =
@@ -41,12 +39,90 @@ enum Obstacle {
     Open(String),
     #[error("it would deny recorded connections of pods that do not run now")]
     Traffic,
+    #[error("no label tells them from the pods of {0}")]
+    NoLabel(String),
 }
 
 /// Whether the object is one of these policies.
 pub(crate) fn is_default_deny(object: &Resource) -> bool {
-    !has_rules(object)
+    object.target_ref().is_none()
         && POLICIES.iter().any(|(name, _)| object.metadata().name.as_deref() == Some(name))
+}
+
+/// These policies of a namespace.
+pub(crate) fn stored<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored> {
+    let found =
+        POLICIES.iter().filter_map(|(name, _)| store.find(&ResourceKey::policy(namespace, *name)));
+    found.filter(|stored| is_default_deny(&stored.object)).collect()
+}
+
+/// Whether one of these policies applies to pods with these labels.
+pub(crate) fn selects(policy: &Resource, labels: &Labels) -> bool {
+    policy.selector().is_some_and(|own| translation::selector(own).0.matches(labels))
+}
+
+/// The labels by which the proposals and policies among `objects` select the workloads of a namespace.
+pub(crate) fn labels_of_workloads<'a>(
+    objects: impl IntoIterator<Item = &'a Resource>,
+    namespace: &str,
+) -> BTreeSet<Labels> {
+    let own = objects.into_iter().filter(|object| {
+        object.metadata().namespace.as_deref() == Some(namespace) && !is_default_deny(object)
+    });
+    own.filter_map(|object| Some(translation::selector(object.selector()?).0.labels)).collect()
+}
+
+/// One of these policies, so that it also leaves out the pods with the labels of `workloads`. `others`
+/// are the labels of the namespace's other workloads.
+pub(crate) fn leaving_out(
+    policy: &Resource,
+    workloads: &BTreeSet<Labels>,
+    others: &BTreeSet<Labels>,
+) -> Resource {
+    let before = policy.selector().map(|own| translation::selector(own).0).unwrap_or_default();
+    let after = without_pods(before.clone(), workloads, others);
+    if after == before { policy.clone() } else { with_selector(policy, render::selector(&after)) }
+}
+
+/// Closes the future workloads of a namespace, except for lookups. Pods that are known now stay as
+/// they are, also those without a policy.
+pub(crate) fn close_new_workloads(
+    store: &impl StoreView,
+    namespace: &str,
+    traffic: &RecordedTraffic,
+    revert_after: Option<i64>,
+    plan: &mut Plan,
+) {
+    let objects = || store.objects().iter().map(|stored| &stored.object);
+    let with_policies = labels_of_workloads(objects(), namespace);
+    let mut changed = Vec::new();
+    for (name, direction) in POLICIES {
+        let stored = store.find(&ResourceKey::policy(namespace, name));
+        let mut policy = policy(store, namespace, (name, direction), None);
+        // What it closes already must not be opened because it is known by now.
+        if stored.is_some_and(|stored| stored.object.mode() == Some(Mode::Protect)) {
+            policy = leaving_out(&policy, &with_policies, &with_policies);
+        } else {
+            let known = match known_pods(traffic, namespace, with_policies.clone()) {
+                Ok(known) => known,
+                Err(cause) => {
+                    let text = format!("new workloads stay open, because {cause}");
+                    return plan.warnings.push(Level::Warning.message(text));
+                }
+            };
+            let pods = without_pods(Selector::default(), &known, &known);
+            policy = with_selector(&policy, render::selector(&pods));
+            lifecycle::set_time_limit(&mut policy, revert_after);
+        }
+        new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects(), &traffic.index));
+        if stored.is_none_or(|stored| !stored.object.has_same_spec(&policy)) {
+            changed.push(policy);
+        }
+    }
+    for policy in changed {
+        plan.add_result(policy.key(), "written, by which new workloads may only look names up");
+        plan.write(store, policy, Verb::Promote, "default-deny");
+    }
 }
 
 /// Adds the default-deny of the namespaces of `selected` to a promotion, or offers it.
@@ -75,7 +151,7 @@ pub(crate) fn plan(
     for (namespace, objects) in namespaces {
         match other_pods(&traffic.index, &namespace, &objects) {
             Ok(pods) => {
-                policies.extend(POLICIES.map(|kind| policy(store, &namespace, kind, &pods)));
+                policies.extend(POLICIES.map(|kind| policy(store, &namespace, kind, Some(&pods))));
             }
             Err(obstacle) => drop(obstacles.insert(namespace, obstacle)),
         }
@@ -92,12 +168,7 @@ pub(crate) fn plan(
         policies.into_iter().filter(|policy| !obstacles.contains_key(&policy.key().namespace))
     {
         let key = policy.key();
-        if let Some(stored) = store.find(&key) {
-            plan.replace(store, stored, policy, Verb::Promote, "default-deny");
-        } else {
-            plan.record(store, policy.clone(), Verb::Promote, "default-deny");
-            plan.operations.push(Change::Create(policy));
-        }
+        plan.write(store, policy, Verb::Promote, "default-deny");
         plan.add_result(
             key,
             "denies the traffic of new workloads, and leaves the present ones as they are",
@@ -148,43 +219,103 @@ fn other_pods(
     {
         return Err(Obstacle::Open(qualified_name(open)));
     }
-    let mut excluded = BTreeMap::<&str, BTreeSet<&str>>::new();
-    let rank = |(key, value): &(&str, &str)| {
-        let others = selectors.iter().filter(|own| own.labels.value(key) != Some(value)).count();
-        (others, NAME_LABELS.iter().position(|name| name == key))
-    };
-    for (key, value) in selectors.iter().filter_map(|own| own.labels.iter().max_by_key(rank)) {
-        excluded.entry(key).or_default().insert(value);
-    }
-    let requirements = excluded.into_iter().map(|(key, values)| Requirement {
-        key: key.into(),
-        operator: Operator::NotIn(values.into_iter().map(Arc::from).collect()),
-    });
-    Ok(render::selector(&Selector { requirements: requirements.collect(), ..Selector::default() }))
+    let known = selectors.into_iter().map(|selector| selector.labels).collect();
+    Ok(render::selector(&without_pods(Selector::default(), &known, &known)))
 }
 
+/// The labels of the workloads with `policies`, and of all other pods that run or were recorded.
+fn known_pods(
+    traffic: &RecordedTraffic,
+    namespace: &str,
+    mut policies: BTreeSet<Labels>,
+) -> Result<BTreeSet<Labels>, Obstacle> {
+    if policies.contains(&Labels::default()) {
+        return Err(Obstacle::NoLabel("a policy that has no matchLabels".to_owned()));
+    }
+    let (index, name) = (&traffic.index, Arc::from(namespace));
+    let running = index
+        .workload_labels(&name)
+        .filter(|(workload, _)| !index.is_host_network(workload))
+        .map(|(workload, labels)| (labels, qualified_name(workload)));
+    let ends = traffic.edges.iter().flat_map(|edge| [&edge.source, &edge.destination]);
+    let recorded = ends
+        .filter(|end| end.peer.namespace.as_deref() == Some(namespace))
+        .filter_map(|end| Some((end.labels.as_ref()?, text::peer(&render::peer(&end.peer)))));
+    let pods: BTreeMap<&Labels, String> = recorded.chain(running).collect();
+    for (labels, name) in pods {
+        if !policies.iter().any(|known| labels.contains_all(known)) {
+            let lasting = label::stable(labels);
+            if lasting.is_empty() {
+                return Err(Obstacle::NoLabel(name));
+            }
+            policies.insert(lasting);
+        }
+    }
+    Ok(policies)
+}
+
+/// Excludes each of `workloads` by the one label that the fewest `others` have too.
+fn without_pods(
+    mut selector: Selector,
+    workloads: &BTreeSet<Labels>,
+    others: &BTreeSet<Labels>,
+) -> Selector {
+    let mut users = BTreeMap::<(&str, &str), usize>::new();
+    for label in workloads.union(others).flat_map(Labels::iter) {
+        *users.entry(label).or_default() += 1;
+    }
+    let rank = |label: &(&str, &str)| {
+        (std::cmp::Reverse(users[label]), NAME_LABELS.iter().position(|name| *name == label.0))
+    };
+    let selected = workloads.iter().filter(|labels| selector.matches(labels));
+    let mut excluded = BTreeMap::<Arc<str>, BTreeSet<Arc<str>>>::new();
+    for (key, value) in selected.filter_map(|labels| labels.iter().max_by_key(rank)) {
+        excluded.entry(key.into()).or_default().insert(value.into());
+    }
+    if excluded.is_empty() {
+        return selector;
+    }
+    let mut requirements = Vec::new();
+    for requirement in selector.requirements.iter().cloned() {
+        match requirement.operator {
+            Operator::NotIn(values) => {
+                excluded.entry(requirement.key).or_default().extend(values.iter().cloned());
+            }
+            _ => requirements.push(requirement),
+        }
+    }
+    requirements.extend(excluded.into_iter().map(|(key, values)| Requirement {
+        key,
+        operator: Operator::NotIn(values.into_iter().collect()),
+    }));
+    selector.requirements = requirements.into_iter().collect();
+    selector
+}
+
+/// The stored policy in protect mode, or a new one. It keeps its rules, and without `pods` its selector.
 fn policy(
     store: &impl StoreView,
     namespace: &str,
     (name, direction): (&str, Direction),
-    pods: &LabelSelector,
+    pods: Option<&LabelSelector>,
 ) -> Resource {
-    let body = NetworkPolicySpec {
-        pod_selector: Some(pods.clone()),
-        policy_types: Some(vec![direction.to_string()]),
-        ..NetworkPolicySpec::default()
+    let key = ResourceKey::policy(namespace, name);
+    let policy = match store.find(&key) {
+        Some(stored) => stored.object.clone(),
+        None => {
+            new_policy::without_rules(key, Backend::Kubernetes, direction, LabelSelector::default())
+        }
     };
-    let spec = WorkloadNetworkPolicyProposalSpec {
-        direction: Some(direction),
-        ..WorkloadNetworkPolicyProposalSpec::kubernetes(body)
-    };
-    let mut policy = WorkloadNetworkPolicy::new(name, spec.to_policy_spec(Mode::Protect));
-    policy.metadata.namespace = Some(namespace.to_owned());
-    match store
-        .find(&ResourceKey::policy(namespace, name))
-        .and_then(|stored| stored.object.as_policy())
+    let policy = new_policy::in_mode(policy, Mode::Protect);
+    pods.map_or_else(|| policy.clone(), |pods| with_selector(&policy, pods.clone()))
+}
+
+fn with_selector(policy: &Resource, pods: LabelSelector) -> Resource {
+    let mut changed = policy.clone();
+    if let Resource::Policy(policy) = &mut changed
+        && let Some(body) = &mut Arc::make_mut(policy).spec.kubernetes
     {
-        Some(known) => WorkloadNetworkPolicy { spec: policy.spec, ..known.clone() }.into(),
-        None => policy.into(),
+        body.pod_selector = Some(pods);
     }
+    changed
 }

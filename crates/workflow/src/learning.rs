@@ -7,7 +7,7 @@ use netenf_api::{Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal
 use netenf_learn::proposal::Proposal;
 use netenf_learn::{Limits, Timestamp};
 use netenf_proposals::lifecycle::is_leftover;
-use netenf_proposals::merge::{merge, merge_uncovered};
+use netenf_proposals::merge::{merge, merge_uncovered, replace_named_addresses};
 use netenf_proposals::render;
 
 /// What was learned about one workload and direction.
@@ -60,6 +60,7 @@ impl Learning<'_> {
         if !violations.is_empty() {
             record_violations(&mut policy, violations);
         }
+        replace_named_addresses(&mut policy);
         policy
     }
 }

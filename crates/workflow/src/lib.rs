@@ -23,6 +23,7 @@ mod ignore;
 mod learning;
 mod message;
 mod namespace;
+mod new_policy;
 mod plan;
 mod preflight_report;
 mod promote;
@@ -34,15 +35,22 @@ mod suspend;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
-pub use call::{Connection, Opening};
+pub use call::{
+    Connection, ConnectionGroup, ConnectionKey, Opening, group_by_connection, workload_of,
+};
 pub use confirm::confirm;
-pub use connection::{ConnectionRef, allow_connections, block_connections};
+pub use connection::{
+    ConnectionRef, allow_connections, block_connections, connections_of_new_workloads,
+};
 pub use decide::decide;
 pub use demote::{demote, isolation_warnings};
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
-pub use namespace::{NamespacePlan, confirm_namespace, monitor_namespace, protect_namespace};
+pub use namespace::{
+    NamespacePlan, UnnamedServers, confirm_namespace, monitor_namespace, protect_namespace,
+    turn_on_dns_proxy, undecided_in_namespace,
+};
 pub use plan::{ObjectResult, Plan};
 pub use preflight_report::preflight_warnings;
 pub use promote::{PromoteRequest, promote};

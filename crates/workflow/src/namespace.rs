@@ -5,16 +5,16 @@
 
 use std::collections::BTreeSet;
 
-use netenf_analysis::coverage::with_gaps_of_namespace;
+use netenf_analysis::coverage::NamespaceCoverage;
 use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
-use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{Mode, WorkloadNetworkPolicy};
+use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
+use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{self, Change, DenyAll, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::text::{Subcommand, pluralize};
+use netenf_proposals::lifecycle::{self, DenyAll, Resource, ResourceKey, Stored, Verb};
+use netenf_proposals::text::{self, Subcommand, pluralize};
 
 use crate::allow::AllowBy;
 use crate::call::{Calls, Connection, Opening};
@@ -25,8 +25,10 @@ use crate::plan::Plan;
 use crate::promote::{PromoteRequest, promote, unevaluated_violations};
 use crate::store_view::StoreView;
 
+mod dns_proxy;
 mod missing_policy;
 
+pub use dns_proxy::{UnnamedServers, turn_on_dns_proxy};
 use missing_policy::MissingPolicies;
 
 /// Why the other end of a connection is marked as decided too.
@@ -41,6 +43,8 @@ pub struct NamespacePlan {
     pub undecided: Vec<Connection>,
     /// The seconds of traffic that are missing before all policies may protect.
     pub missing_time: i64,
+    /// The workloads for which Cilium's DNS proxy would show the names of outside servers.
+    pub unnamed_servers: Vec<UnnamedServers>,
 }
 
 /// Promotes the proposals of a namespace to monitor mode, and creates the policies that it lacks.
@@ -52,7 +56,7 @@ pub fn monitor_namespace<S: StoreView>(
 ) -> Result<NamespacePlan, S::Error> {
     refuse_dns_namespace(&traffic.index, namespace)?;
     let stored = objects_of(store, namespace);
-    let MissingPolicies { mut policies, warnings } =
+    let MissingPolicies { mut policies, warnings, .. } =
         MissingPolicies::find(store, traffic, namespace)?;
     let mut proposals = stored.clone();
     proposals.retain(|stored| stored.object.as_proposal().is_some());
@@ -73,23 +77,35 @@ pub fn monitor_namespace<S: StoreView>(
     );
     add_recorded_rules(store, traffic, &present, &mut policies)?;
     let all: Vec<&Resource> = present.iter().chain(&policies).collect();
-    let undecided = Calls::denied_by(&all, store.objects(), traffic).undecided(is_among(&all));
+    let undecided = Calls::denied_by(&all, store.objects(), traffic)
+        .undecided(is_among(store, namespace, &all));
     let missing_time = missing_time(traffic, &all, &request.requirements);
-    for mut policy in policies {
-        if store.is_cluster() {
-            // Only the agent writes the status of a policy.
-            policy = policy.as_policy().map_or(policy.clone(), |policy| {
-                WorkloadNetworkPolicy { status: None, ..policy.clone() }.into()
-            });
-        }
+    let unnamed_servers = if store.is_cluster() {
+        dns_proxy::find(&traffic.index, namespace, &all)
+    } else {
+        Vec::new()
+    };
+    for policy in &policies {
         plan.add_result(policy.key(), "created (monitor)");
-        plan.record(store, policy.clone(), Verb::Promote, "to monitor");
-        plan.operations.push(Change::Create(policy));
+        plan.write(store, policy.clone(), Verb::Promote, "to monitor");
     }
-    Ok(NamespacePlan { plan, undecided, missing_time })
+    open_for_monitoring(store, namespace, &all, &mut plan);
+    Ok(NamespacePlan { plan, undecided, missing_time, unnamed_servers })
 }
 
-/// Switches all policies of a namespace to protect mode, or none.
+/// The connections that the proposals and policies of a namespace block or would block, and that
+/// nobody has decided.
+pub fn undecided_in_namespace(
+    store: &impl StoreView,
+    namespace: &str,
+    traffic: &RecordedTraffic,
+) -> Vec<Connection> {
+    let all: Vec<_> = objects_of(store, namespace).iter().map(|stored| &stored.object).collect();
+    Calls::denied_by(&all, store.objects(), traffic).undecided(is_among(store, namespace, &all))
+}
+
+/// Switches all policies of a namespace to protect mode, or none. If the request asks for a
+/// default-deny, new workloads may only look names up.
 pub fn protect_namespace<S: StoreView>(
     store: &S,
     namespace: &str,
@@ -100,7 +116,7 @@ pub fn protect_namespace<S: StoreView>(
     let stored = objects_of(store, namespace);
     let missing = MissingPolicies::find(store, traffic, namespace)?;
     require_monitored(store, namespace, &stored, &missing.policies, request)?;
-    check_request(namespace, &stored, request)?;
+    refuse_suspended(store, namespace, &stored)?;
     request.check_ids(&stored)?;
     let request = PromoteRequest { deny_all: DenyAll::Accept, ..request.clone() };
     let (mut promotions, mut protecting) = (Vec::new(), Vec::new());
@@ -128,22 +144,25 @@ pub fn protect_namespace<S: StoreView>(
     }
 
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
-    let watched: Vec<Resource> = promotions
-        .iter()
-        .map(|promotion| with_gaps_of_namespace(&promotion.object, &neighbors))
-        .collect();
+    let coverage = NamespaceCoverage::new(&neighbors);
+    let watched: Vec<Resource> =
+        promotions.iter().map(|promotion| coverage.apply_to(&promotion.object)).collect();
     let pairs: Vec<_> =
         watched.iter().zip(promotions.iter().map(|promotion| &promotion.policy)).collect();
     let (checks, notes) = request.run_preflight((store, store.objects()), traffic, &pairs);
     let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
+    let has_flows = neighbors.iter().copied().any(has_flows);
     for (object, mut checks) in watched.iter().zip(checks) {
-        make_strict(&mut checks, &neighbors, &request.requirements);
+        if !has_flows {
+            checks.push(no_flows());
+        }
+        make_strict(&mut checks, &request.requirements);
         plan.checks.push((object.key(), checks));
     }
     preflight::merge_restart_hints(
         watched.iter().zip(plan.checks.iter_mut().map(|(_, checks)| checks)),
     );
-    let undecided = calls.undecided(is_among(&neighbors));
+    let undecided = calls.undecided(is_among(store, namespace, &neighbors));
     if undecided.is_empty() && !plan.has_errors() {
         for promotion in promotions {
             plan.add_result(promotion.policy.key(), "promoted (protect)");
@@ -153,17 +172,14 @@ pub fn protect_namespace<S: StoreView>(
             let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
             plan.warnings.extend(warnings);
         }
-        if request.adds_default_deny {
-            let promoted = plan.results.len();
-            default_deny::plan(store, &stored, traffic, true, &mut plan);
-            for result in &mut plan.results[promoted..] {
-                "written (default-deny)".clone_into(&mut result.text);
-            }
+        if request.adds_default_deny && missing.backend == Backend::Kubernetes {
+            let limit = request.revert_after;
+            default_deny::close_new_workloads(store, namespace, traffic, limit, &mut plan);
         }
     }
     let missing_time =
         missing_time(traffic, &watched.iter().collect::<Vec<_>>(), &request.requirements);
-    Ok(NamespacePlan { plan, undecided, missing_time })
+    Ok(NamespacePlan { plan, undecided, missing_time, ..NamespacePlan::default() })
 }
 
 /// Ends the trial of a namespace, unless it has blocked an undecided connection or was not watched.
@@ -175,11 +191,13 @@ pub fn confirm_namespace(
     let mut stored = objects_of(store, namespace);
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
     let objects = store.objects().iter().map(|stored| &stored.object);
-    let undecided = Calls::listed(objects, &traffic.index).undecided(is_among(&neighbors));
+    let undecided =
+        Calls::listed(objects, &traffic.index).undecided(is_among(store, namespace, &neighbors));
     stored.retain(|stored| stored.object.as_policy().is_some());
-    let mut checks = Vec::new();
+    stored.extend(default_deny::stored(store, namespace));
+    let (mut checks, of_namespace) = (Vec::new(), NamespaceCoverage::new(&neighbors));
     for stored in stored.iter().filter(|stored| lifecycle::has_time_limit(&stored.object)) {
-        let object = with_gaps_of_namespace(&stored.object, &neighbors);
+        let object = of_namespace.apply_to(&stored.object);
         let (coverage, source) = (traffic.coverage_of(&object), traffic.source.as_ref());
         let mut silent = preflight::find_blind_spots(&traffic.index, &object, &coverage, source);
         silent.retain(|check| check.name == CheckName::Source);
@@ -218,7 +236,7 @@ pub fn confirm_namespace(
             plan.warnings.push(Level::Warning.message(text));
         }
     }
-    Ok(NamespacePlan { plan, undecided, missing_time: 0 })
+    Ok(NamespacePlan { plan, undecided, ..NamespacePlan::default() })
 }
 
 /// The proposals and policies of the namespace's present workloads.
@@ -234,9 +252,15 @@ fn objects_of<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored>
     store.objects().iter().filter(is_selected).collect()
 }
 
-/// Whether a key is that of one of `objects`, or of the proposal that it replaces.
-fn is_among(objects: &[&Resource]) -> impl Fn(&ResourceKey) -> bool + use<> {
-    let keys: BTreeSet<_> = objects.iter().map(|object| object.key()).collect();
+/// Whether a key is that of one of `objects`, of the proposal that it replaces, or of the namespace's
+/// default-deny.
+fn is_among<S: StoreView>(
+    store: &S,
+    namespace: &str,
+    objects: &[&Resource],
+) -> impl Fn(&ResourceKey) -> bool + use<S> {
+    let closing = default_deny::stored(store, namespace).into_iter().map(|stored| &stored.object);
+    let keys: BTreeSet<_> = objects.iter().copied().chain(closing).map(Resource::key).collect();
     move |key| keys.contains(key) || keys.contains(&key.counterpart())
 }
 
@@ -254,34 +278,55 @@ fn refuse_dns_namespace(index: &Index, namespace: &str) -> Result<(), RequestErr
     ))
 }
 
-/// Fails if protect mode would not have the effect that the user expects.
-fn check_request(
+/// Takes the workloads that have `policies` out of the default-deny, which would block what these
+/// only monitor.
+fn open_for_monitoring(
+    store: &impl StoreView,
+    namespace: &str,
+    policies: &[&Resource],
+    plan: &mut Plan,
+) {
+    let labels = default_deny::labels_of_workloads(policies.iter().copied(), namespace);
+    let mut opened = BTreeSet::new();
+    for Stored { object: closing, .. } in default_deny::stored(store, namespace) {
+        let changed = default_deny::leaving_out(closing, &labels, &labels);
+        if changed == *closing {
+            continue;
+        }
+        let was_closed = |policy: &&&Resource| {
+            let own = default_deny::labels_of_workloads([**policy], namespace);
+            closing.mode_in_force() == Some(Mode::Protect)
+                && policy.mode() == Some(Mode::Monitor)
+                && own.iter().any(|labels| default_deny::selects(closing, labels))
+        };
+        opened
+            .extend(policies.iter().filter(was_closed).map(|policy| text::peer(&subject(policy))));
+        plan.write(store, changed, Verb::Promote, "leaves out the monitored workloads");
+    }
+    if !opened.is_empty() {
+        let names = list_some(opened, 5);
+        let text = format!(
+            "these were closed as new workloads, and are open while they are monitored: {names}"
+        );
+        plan.warnings.push(Level::Warning.message(text));
+    }
+}
+
+/// Fails if protect mode would block nothing.
+fn refuse_suspended(
+    store: &impl StoreView,
     namespace: &str,
     stored: &[&Stored],
-    request: &PromoteRequest,
 ) -> Result<(), RequestError> {
-    let target = format!("namespace/{namespace}");
-    let objects = || stored.iter().map(|stored| &stored.object);
-    if objects().any(|object| object.suspension().is_some()) {
-        return Err(RequestError::new(
-            format!("policies of {namespace} are suspended, and block nothing"),
-            advice!["resume them with ", Subcommand::Promote.with([&target, "--resume"])],
-        ));
+    let closing = default_deny::stored(store, namespace);
+    if stored.iter().chain(&closing).all(|stored| stored.object.suspension().is_none()) {
+        return Ok(());
     }
-    let may_revert = |object: &Resource| {
-        lifecycle::has_time_limit(object)
-            || (request.revert_after.is_some() && object.mode() == Some(Mode::Monitor))
-    };
-    if request.adds_default_deny && objects().any(may_revert) {
-        return Err(RequestError::new(
-            "a default-deny would stay in force when the trial ends",
-            advice![
-                "leave out --default-deny, and repeat the command with it after ",
-                Subcommand::Confirm.with([&target])
-            ],
-        ));
-    }
-    Ok(())
+    let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--resume"]);
+    Err(RequestError::new(
+        format!("policies of {namespace} are suspended, and block nothing"),
+        advice!["resume them with ", command],
+    ))
 }
 
 /// Fails unless every workload and direction has a policy.
@@ -298,11 +343,8 @@ fn require_monitored(
     if names.is_empty() {
         return Ok(());
     }
-    let files = request.cluster_state.iter().flat_map(|path| ["--cluster-state", path]);
-    let command = Subcommand::Promote
-        .with([format!("namespace/{namespace}")])
-        .with(files)
-        .with(&request.object_flags);
+    let command =
+        request.with_objects(Subcommand::Promote.with([format!("namespace/{namespace}")]));
     let wait = if store.is_cluster() { ", and let the agent watch them" } else { "" };
     Err(RequestError::new(
         format!(
@@ -345,23 +387,24 @@ fn add_recorded_rules<S: StoreView>(
     Ok(())
 }
 
-/// Lets the checks fail that only warn for single policies.
-fn make_strict(checks: &mut Vec<Check>, neighbors: &[&Resource], requirements: &Requirements) {
-    let has_flows = |object: &&Resource| {
-        object.learned_period().0.is_some()
-            || object.listed_violations().next().is_some()
-            || object.evidence().iter().any(|rule| rule.count > 0)
-    };
-    if !neighbors.iter().any(has_flows) {
-        checks.push(Check {
-            name: CheckName::Source,
-            result: CheckResult::Fail,
-            message: "no flow of the namespace was recorded, so its silence shows nothing"
-                .to_owned(),
-            hint: Some(advice!["learn its flows"].or_accept(CheckName::Source.as_str())),
-            details: Vec::new(),
-        });
+fn has_flows(object: &Resource) -> bool {
+    object.learned_period().0.is_some()
+        || object.listed_violations().next().is_some()
+        || object.evidence().iter().any(|rule| rule.count > 0)
+}
+
+fn no_flows() -> Check {
+    Check {
+        name: CheckName::Source,
+        result: CheckResult::Fail,
+        message: "no flow of the namespace was recorded, so its silence shows nothing".to_owned(),
+        hint: Some(advice!["learn its flows"].or_accept(CheckName::Source.as_str())),
+        details: Vec::new(),
     }
+}
+
+/// Lets the checks fail that only warn for single policies.
+fn make_strict(checks: &mut [Check], requirements: &Requirements) {
     for check in &mut *checks {
         if (check.name, check.result) == (CheckName::Restart, CheckResult::Warn) {
             check.result = CheckResult::Fail;
@@ -377,9 +420,9 @@ fn missing_time(
     requirements: &Requirements,
 ) -> i64 {
     let monitoring = policies.iter().filter(|policy| policy.mode() == Some(Mode::Monitor));
+    let coverage = NamespaceCoverage::new(policies);
     let windows = monitoring.map(|policy| {
-        let time = traffic.timeline.time_of(&with_gaps_of_namespace(policy, policies));
-        time.window().unwrap_or_default()
+        traffic.timeline.time_of(&coverage.apply_to(policy)).window().unwrap_or_default()
     });
     windows.min().map_or(0, |shortest| (requirements.min_window - shortest).max(0))
 }

@@ -1,6 +1,7 @@
 //! The result of a verb.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_proposals::advice;
@@ -110,6 +111,25 @@ impl Plan {
         }
         self.record(store, object.clone(), verb, summary);
         self.operations.push(stored.replace(object));
+    }
+
+    /// Creates the policy or replaces the stored one, and records that in the history.
+    pub(crate) fn write(
+        &mut self,
+        store: &impl StoreView,
+        mut policy: Resource,
+        verb: Verb,
+        summary: impl Into<String>,
+    ) {
+        if let Some(stored) = store.find(&policy.key()) {
+            return self.replace(store, stored, policy, verb, summary);
+        }
+        // Only the agent writes the status of a policy.
+        if let (Resource::Policy(policy), true) = (&mut policy, store.is_cluster()) {
+            Arc::make_mut(policy).status = None;
+        }
+        self.record(store, policy.clone(), verb, summary);
+        self.operations.push(Change::Create(policy));
     }
 
     pub(crate) fn record(

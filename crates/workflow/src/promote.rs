@@ -17,8 +17,9 @@ use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
 };
-use netenf_proposals::text::{Advice, Subcommand, pluralize};
+use netenf_proposals::text::{Advice, Command, Subcommand, pluralize};
 
+use crate::call::{Connection, ConnectionKey};
 use crate::default_deny;
 use crate::message::{Level, RequestError, UserMessage, field_warnings};
 use crate::plan::{Plan, UndoCommands};
@@ -127,10 +128,17 @@ pub fn promote<S: StoreView>(
 }
 
 impl PromoteRequest {
+    /// `command` with the flags by which this request names the cluster's objects.
+    pub fn with_objects(&self, command: Command) -> Command {
+        let files = self.cluster_state.iter().flat_map(|path| ["--cluster-state", path]);
+        command.with(files).with(&self.object_flags)
+    }
+
     /// Fails if an accepted ID is not among the uncovered items.
     pub(crate) fn check_ids(&self, selected: &[&Stored]) -> Result<(), RequestError> {
         let exists = |id: &str| {
-            id == "all" || selected.iter().any(|stored| has_uncovered(&stored.object, id))
+            id == "all"
+                || selected.iter().any(|stored| !uncovered_ids(&stored.object, id).is_empty())
         };
         let Some(id) = self.accept_uncovered.iter().find(|id| !exists(id)) else { return Ok(()) };
         Err(RequestError::new(
@@ -206,8 +214,8 @@ impl PromoteRequest {
             return lifecycle::accept_uncovered(object, Selection::All);
         }
         // If several objects are selected, each has only some of the IDs.
-        let mut ids = self.accept_uncovered.clone();
-        ids.retain(|id| has_uncovered(object, id));
+        let ids: Vec<String> =
+            self.accept_uncovered.iter().flat_map(|id| uncovered_ids(object, id)).collect();
         if ids.is_empty() {
             return Ok(object.clone());
         }
@@ -349,8 +357,17 @@ impl PromoteRequest {
     }
 }
 
-fn has_uncovered(object: &Resource, id: &str) -> bool {
-    object.uncovered().iter().any(|item| is_id_match(&item.id, id))
+/// `id` if it is that of an uncovered item of the object, or the items of the connection with this ID.
+fn uncovered_ids(object: &Resource, id: &str) -> Vec<String> {
+    let mut items = object.uncovered().iter();
+    if !Connection::is_id(id) {
+        let is_listed = items.any(|item| is_id_match(&item.id, id));
+        return if is_listed { vec![id.to_owned()] } else { Vec::new() };
+    }
+    let own = items.filter(|item| {
+        ConnectionKey::of_item(object, item).is_some_and(|key| is_id_match(&key.id(), id))
+    });
+    own.map(|item| item.id.clone()).collect()
 }
 
 fn refuse_new_violations(store: &impl StoreView, seen: &Resource) -> Result<(), RequestError> {

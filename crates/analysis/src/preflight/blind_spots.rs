@@ -152,19 +152,20 @@ fn has_rollout(workload: &Workload) -> bool {
     matches!(&*workload.kind, "Deployment" | "StatefulSet" | "DaemonSet")
 }
 
+/// The command that replaces the pods of those `workloads` of one namespace for which that is safe.
+pub fn restart_command(workloads: &[Workload]) -> Option<String> {
+    let names: Vec<String> = workloads
+        .iter()
+        .filter(|workload| has_rollout(workload))
+        .map(|Workload { kind, name, .. }| format!("{}/{name}", kind.to_lowercase()))
+        .collect();
+    let namespace = &workloads.first().filter(|_| !names.is_empty())?.namespace;
+    Some(format!("kubectl rollout restart {} -n {namespace}", names.join(" ")))
+}
+
 fn restart_hint(workloads: &[Workload]) -> Advice {
-    let step = match workloads.first().filter(|first| has_rollout(first)) {
-        Some(Workload { namespace, .. }) => {
-            let names = workloads
-                .iter()
-                .map(|Workload { kind, name, .. }| format!("{}/{name}", kind.to_lowercase()));
-            format!(
-                "run kubectl rollout restart {} -n {namespace}",
-                names.collect::<Vec<_>>().join(" ")
-            )
-        }
-        None => "replace them one at a time".to_owned(),
-    };
+    let step = restart_command(workloads)
+        .map_or("replace them one at a time".to_owned(), |command| format!("run {command}"));
     format!("{step} in monitor mode and look for violations, or accept with --accept restart")
         .into()
 }

@@ -7,6 +7,7 @@ use kube::api::{DeleteParams, ListParams, PostParams};
 use kube::core::Request;
 use netenf_api::metadata::{BY_REVIEWER_LABEL, HISTORY_LABEL};
 use netenf_api::{GROUP, Mode, VERSION};
+use netenf_proposals::lifecycle;
 use netenf_store::{
     Applied, Diagnostic, History, NewRevision, Resource, ResourceKind, Revision, Severity, Verb,
 };
@@ -129,6 +130,10 @@ fn unrecorded(
     records: &[&NewRevision],
 ) -> Option<NewRevision> {
     let first = records.first()?;
+    let revisions = history.iter().map(|stored| &stored.revision);
+    if let Some(revert) = lifecycle::unrecorded_revert(before, revisions) {
+        return Some(revert);
+    }
     let is_enforced =
         first.object.mode() == Some(Mode::Protect) && !first.object.has_same_spec(before);
     let is_recorded = |ignores_reviewers: bool| {

@@ -109,6 +109,11 @@ impl Index {
         )
     }
 
+    /// Whether the network plugin is a Cilium whose policies can have rules without isolating pods.
+    pub fn has_optional_isolation(&self) -> bool {
+        self.translation().has_optional_isolation()
+    }
+
     /// The first label that the selector requires and the network plugin does not see.
     pub fn ignored_label<'s>(&self, selector: &'s Selector) -> Option<&'s str> {
         let required = selector.requirements.iter();

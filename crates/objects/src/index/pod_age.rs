@@ -1,12 +1,16 @@
 //! Finds the pods that are older than what a source of flows can see.
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use netenf_learn::{Timestamp, Workload};
+use netenf_learn::{ClusterLookup as _, Timestamp, Workload};
 
 use super::{Index, Pod};
 use crate::enforcer::DetectedPlugin;
 use crate::plugin::OpenConnections;
+
+/// For how long before and after its start a network plugin may not know the pods of other nodes.
+const RESTART_TIME: Duration = Duration::from_secs(90);
 
 impl Index {
     /// The names of the workload's running pods that may have opened a connection before `time`, which
@@ -46,6 +50,16 @@ impl Index {
     /// The nodes on which the network plugin runs, each with the time of its last start.
     pub fn plugin_starts(&self) -> impl Iterator<Item = (&Arc<str>, Timestamp)> {
         self.plugin_pods().filter_map(|pod| pod.node.as_ref().zip(pod.container_start))
+    }
+
+    /// Whether the network plugin restarted on a node of the workload at about this time.
+    pub fn is_plugin_restarting(&self, workload: &Workload, time: Timestamp) -> bool {
+        let nodes = self.nodes_of(workload);
+        self.plugin_starts().any(|(node, start)| {
+            start.minus(RESTART_TIME) <= time
+                && time.minus(RESTART_TIME) <= start
+                && nodes.contains(node)
+        })
     }
 
     fn plugin_start(&self, node: Option<&Arc<str>>) -> Option<Timestamp> {

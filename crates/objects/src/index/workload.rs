@@ -25,6 +25,7 @@ impl Index {
     /// Adds a workload that an operator will create, with pods like `pod`.
     pub fn expect_workload(&mut self, workload: Workload, pod: &PodEndpoint) {
         self.workloads.entry(workload).or_insert_with(|| WorkloadEntry {
+            uid: None,
             selector: Selector::of_labels(pod.labels.clone()),
             left_out: Keys::new(),
             labels: pod.labels.clone(),
@@ -44,6 +45,15 @@ impl Index {
             proxy: ProxyAnnotations::default(),
             origin: Origin::Object,
         });
+    }
+
+    /// The UID of the workload's object, or of a pod without a controller.
+    pub fn uid_of(&self, workload: &Workload) -> Option<&str> {
+        if &*workload.kind == "Pod" {
+            let key = (workload.namespace.clone(), workload.name.clone());
+            return self.pods.get(&key)?.uid.as_deref();
+        }
+        self.workloads.get(workload)?.uid.as_deref()
     }
 
     pub(super) fn apply_workload(&mut self, object: Object) {
@@ -110,6 +120,7 @@ impl Index {
         let account = template.spec.as_ref().map(pod::account);
         let origin = Origin::Object;
         let entry = WorkloadEntry {
+            uid: metadata.uid.as_deref().map(Box::from),
             selector,
             left_out,
             labels,
@@ -286,6 +297,7 @@ impl Pod {
         };
         let (selector, left_out) = stable_selector(rules, &self.labels, origin);
         WorkloadEntry {
+            uid: None,
             selector,
             left_out,
             labels: self.labels.clone(),
@@ -329,7 +341,7 @@ impl WorkloadEntry {
             (selector, left_out)
         };
         let ports = distinct(&self.ports);
-        Self { selector, left_out, ports, origin: Origin::Dependents, ..self.clone() }
+        Self { uid: None, selector, left_out, ports, origin: Origin::Dependents, ..self.clone() }
     }
 
     /// Merges another entry for the same workload. The more reliable origin wins; entries of equal

@@ -157,6 +157,11 @@ impl Translation {
         cilium::refusal(document, settings, lookup)
     }
 
+    /// Whether a policy of Cilium can have rules without denying everything else.
+    pub(crate) fn has_optional_isolation(&self) -> bool {
+        matches!(&self.dialect, Dialect::Cilium(settings) if settings.has_optional_isolation())
+    }
+
     /// Whether selectors do not see the label with this key.
     pub(crate) fn ignores_label(&self, key: &str) -> bool {
         matches!(&self.dialect, Dialect::Cilium(settings) if !settings.is_in_identity(key))

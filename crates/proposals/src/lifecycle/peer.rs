@@ -92,7 +92,7 @@ pub(crate) fn is_for_peer(rule: &RuleEvidence, peer: &PeerRef) -> bool {
 
 /// Whether a selector could match the peer. Pods on a node's network or in another cluster have a
 /// namespace too.
-pub(crate) fn has_pods(peer: &PeerRef) -> bool {
+pub fn has_pods(peer: &PeerRef) -> bool {
     peer.namespace.is_some()
         && !matches!(
             PeerType::from(&peer.kind),

@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use netenf_api::Mode;
 use netenf_learn::wording::list_some;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
-use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy, dns_proxy};
 use netenf_proposals::text::Subcommand;
 
-use super::{DesiredObject, PolicyState, StoredObject, native_policy, policy_key};
+use super::{DesiredObject, PolicyState, StoredObject, native_policy, policy_key, render_native};
 use crate::Step;
 
 /// What the cluster shows about the enforcement of a policy's extended rules.
@@ -21,6 +23,8 @@ pub struct ExtendedState<'a> {
     pub companion: Option<&'a NativePolicy>,
     /// Why the enforcer would refuse the companion of the spec.
     pub companion_refusal: Option<&'a str>,
+    /// Whether the enforcer is a Cilium that can send the policy's lookups through its DNS proxy.
+    pub has_dns_proxy: bool,
     /// The nodes whose agents enforce policies, and do not know extended rules.
     pub outdated_nodes: &'a [Arc<str>],
 }
@@ -30,7 +34,7 @@ impl PolicyState<'_> {
     /// `NetworkPolicy` would deny too much.
     pub(super) fn obstacle(&self) -> Option<String> {
         let rules = Some(&self.policy.spec.extended_rules).filter(|rules| !rules.is_empty())?;
-        let ExtendedState { enforcer, companion, companion_refusal, outdated_nodes } =
+        let ExtendedState { enforcer, companion, companion_refusal, outdated_nodes, .. } =
             self.extended;
         let of_enforcer = match enforcer.support {
             None => Some(
@@ -63,6 +67,22 @@ impl PolicyState<'_> {
         of_enforcer.or_else(|| enforcer.obstacle(rules))
     }
 
+    /// The companion of a policy in monitor mode, which only shows the names of its outside servers.
+    pub(super) fn dns_proxy(&self) -> Option<NativePolicy> {
+        // A suspension must leave nothing of the policy in the path of its traffic.
+        if !self.extended.has_dns_proxy || self.policy.suspension().is_some() {
+            return None;
+        }
+        let object = Resource::from(self.policy.clone());
+        if !dns_proxy::is_requested(&object) || !dns_proxy::is_needed(&object) {
+            return None;
+        }
+        let mut protecting = self.policy.clone();
+        protecting.spec.mode = Mode::Protect;
+        let native = render_native(&protecting, self.dry_run).ok()??;
+        native.owned_by(self.policy).into_dns_proxy(&object)
+    }
+
     /// The write that the companion needs, if any. `companion` is the one for `desired`.
     pub(super) fn companion_step(
         &self,
@@ -83,6 +103,7 @@ impl PolicyState<'_> {
             {
                 return None;
             }
+            (DesiredObject::Absent, Some(proxy)) => DesiredObject::Object(Box::new(proxy)),
             (DesiredObject::Object(_), _) if self.stored() == StoredObject::Foreign => {
                 DesiredObject::Absent
             }

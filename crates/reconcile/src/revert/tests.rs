@@ -34,7 +34,13 @@ fn protect_mode_ends_at_its_deadline(
 ) {
     let steps = reconcile_revert(&policy(stored), &now()).into_iter();
     let (events, writes): (Vec<_>, Vec<_>) = steps.partition(|it| matches!(it, Step::Event(_)));
-    let write = |text| Step::Replace(ManagedObject::CustomResource(policy(text).into()));
+    let write = |text| {
+        let mut policy = Resource::from(policy(text));
+        if let [Step::Event(event)] = &events[..] {
+            note_revert(&mut policy, &now(), &event.message);
+        }
+        Step::Replace(ManagedObject::CustomResource(policy))
+    };
     assert_eq!((writes, events.len()), (Vec::from_iter(written.map(write)), event_count));
 }
 

@@ -1,5 +1,6 @@
 //! Images of the local cluster, made from programs on this machine.
 
+use std::collections::btree_map::Entry;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
@@ -28,18 +29,29 @@ pub fn agnhost() -> anyhow::Result<Image> {
     Ok(image)
 }
 
-/// The image `localhost/servers:local`: [`agnhost`] with a proxy, a cache and a database from Debian.
-pub fn servers() -> anyhow::Result<Image> {
-    let (mut image, folder) = (agnhost()?, peer_program("servers"));
-    "localhost/servers:local".clone_into(&mut image.name);
-    let libraries = fs::read_dir(folder.join("lib"))?.map(|entry| (entry, "usr/lib"));
-    for (entry, target) in fs::read_dir(&folder)?.map(|entry| (entry, "bin")).chain(libraries) {
+/// The image `localhost/PEER:local`: [`agnhost`] with the programs and the files of a peer from Debian.
+pub fn from_debian(peer: &str) -> anyhow::Result<Image> {
+    let (mut image, folder) = (agnhost()?, peer_program(peer));
+    image.name = format!("localhost/{peer}:local");
+    for entry in fs::read_dir(&folder)? {
         let (name, path) = entry.map(|entry| (entry.file_name(), entry.path()))?;
         if path.is_file() {
-            image.files.insert(Path::new(target).join(name), ImageFile::Program(read(&path)?));
+            image.files.insert(Path::new("bin").join(name), ImageFile::Program(read(&path)?));
             add_libraries(&mut image, &path)?;
         }
     }
+    let data = folder.join("data");
+    if data.exists() {
+        for path in run(Command::new("find")
+            .args([".", "-xtype", "f", "-printf", "%P\\n"])
+            .current_dir(&data))?
+        .lines()
+        {
+            image.files.insert(path.into(), ImageFile::Data(read(&data.join(path))?));
+        }
+    }
+    // PostgreSQL runs only as a user that has a name.
+    image.files.insert("etc/passwd".into(), ImageFile::Data("app:x:1000:0::/tmp:/bin/sh\n".into()));
     Ok(image)
 }
 
@@ -77,10 +89,19 @@ pub(super) fn with_machine_programs(mut image: Image) -> Image {
 }
 
 fn add_libraries(image: &mut Image, program: &Path) -> anyhow::Result<()> {
+    // A peer has the libraries that this machine lacks beside its programs.
+    let own = program.with_file_name("lib");
     // ldd fails for a statically linked program.
-    let list = run(Command::new("ldd").arg(program)).unwrap_or_default();
+    let list =
+        run(Command::new("ldd").arg(program).env("LD_LIBRARY_PATH", &own)).unwrap_or_default();
     for library in list.split_whitespace().filter(|word| word.starts_with('/')) {
-        image.files.insert(library[1..].into(), ImageFile::Program(read(Path::new(library))?));
+        let target = match Path::new(library).strip_prefix(&own) {
+            Ok(name) => Path::new("usr/lib").join(name),
+            Err(_) => library[1..].into(),
+        };
+        if let Entry::Vacant(file) = image.files.entry(target) {
+            file.insert(ImageFile::Program(read(Path::new(library))?));
+        }
     }
     Ok(())
 }

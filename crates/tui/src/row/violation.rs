@@ -1,10 +1,13 @@
-//! The row of a violation.
+//! The row of a connection that violates policies.
+
+use std::collections::BTreeMap;
 
 use netenf_api::{Mode, Violation};
 use netenf_proposals::lifecycle::ResourceKey;
+use netenf_workflow::ConnectionGroup;
 
-use super::{Cell, Columns, Row, RowId, detail, direction_name, peer_name, port_name, port_range};
-use crate::filter::Fields;
+use super::{Cell, Columns, Row, RowId, detail, direction_name, peer_name, port_range};
+use crate::filter::{BOTH_DIRECTIONS, Fields};
 use crate::line::Tone;
 
 pub(crate) const COLUMNS: Columns = Columns {
@@ -13,21 +16,36 @@ pub(crate) const COLUMNS: Columns = Columns {
 };
 
 /// Unexpected denials have the first ranks, then the latest violations.
-pub(crate) fn row(policy: &ResourceKey, violation: &Violation) -> Row {
+pub(crate) fn row(connection: &ConnectionGroup<(&ResourceKey, &Violation)>) -> Row {
+    let ends = || connection.members.iter().map(|(_, violation)| *violation);
+    let (policy, first) = connection.members[0];
+    let violation = ends().min_by_key(|end| end.sort_key()).unwrap_or(first);
+    let mode = ends().map(|end| end.action).max().unwrap_or_default();
+    // Both ends count the same attempts.
+    let mut counts = BTreeMap::<&ResourceKey, i64>::new();
+    for (policy, end) in &connection.members {
+        let sum = counts.entry(policy).or_default();
+        *sum = sum.saturating_add(end.count);
+    }
     let (source, destination) = (peer_name(&violation.source), peer_name(&violation.dest));
+    let has_both_ends = ends().any(|end| end.direction != first.direction);
     let fields = Fields {
-        direction: direction_name(Some(violation.direction)),
-        state: violation.action.as_str(),
+        direction: if has_both_ends {
+            BOTH_DIRECTIONS
+        } else {
+            direction_name(Some(first.direction))
+        },
+        state: mode.as_str(),
         peers: format!("{source} {destination}"),
-        ports: port_range(violation.dst_port, None).into_iter().collect(),
+        ports: ends().filter_map(|end| port_range(end.dst_port, None)).collect(),
         ..Fields::default()
     };
     let cells = vec![
         Cell::text(source),
         Cell::text(destination),
-        Cell::text(port_name(violation.dst_port, None, violation.protocol)),
+        Cell::text(connection.describe_ports()),
         Cell::text(fields.state),
-        Cell::Count(violation.count),
+        Cell::Count(counts.values().copied().max().unwrap_or_default()),
         Cell::Age(Some(violation.last_seen.0)),
         Cell::text(fields.direction),
         Cell::text(if violation.is_unexpected() {
@@ -35,16 +53,17 @@ pub(crate) fn row(policy: &ResourceKey, violation: &Violation) -> Row {
         } else {
             violation.reason.as_str()
         }),
-        Cell::text(&violation.id),
+        Cell::text(&connection.id),
     ];
-    let tone = match violation.action {
+    let tone = match mode {
         Mode::Monitor => Tone::Warning,
         Mode::Protect => Tone::Bad,
     };
     let mut row =
-        Row::new(RowId::Violation(policy.clone(), violation.id.clone()), tone, cells, fields);
+        Row::new(RowId::Violation(policy.clone(), connection.id.clone()), tone, cells, fields);
     row.rank = -violation.last_seen.0.as_second();
-    row.details = vec![detail("FIRST", violation.first_seen.0), detail("VIOLATES", policy)];
+    row.details = vec![detail("FIRST", violation.first_seen.0)];
+    row.details.extend(counts.keys().map(|policy| detail("VIOLATES", policy)));
     if violation.is_unexpected() {
         row.rank += i64::MIN / 2;
         row.details.push(detail("CAUSE", "the enforcer denied it although a rule allows it"));

@@ -64,8 +64,8 @@ pub(super) fn check_selection(model: &mut Model, verb: Verb) {
 
 pub(super) fn acknowledge(model: &mut Model) {
     let Some(command) = for_selection(model, Verb::Acknowledge) else { return };
-    let count = pluralize(command.violations.len(), "violation");
-    let mut body = vec![Tone::Plain.line(format!("Stop reporting {count}. No rule is added."))];
+    let count = pluralize(command.violations.len(), "connection");
+    let mut body = vec![Tone::Plain.line(format!("Keep {count} blocked, and stop reporting."))];
     body.extend(selected_violation(model, &command));
     model.open_dialog(command.title(), body, Control::ask(Question::Reason(command)));
 }
@@ -99,7 +99,7 @@ pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outco
     let (title, mut body) = (command.title(), outcome.lines);
     command.results = outcome.objects;
     if command.verb == Verb::Allow && outcome.status == Status::Done {
-        body.splice(0..0, added_rules(&command));
+        body.splice(0..0, added_rules(model, &command));
         body.extend(selected_violation(model, &command));
     }
     body.push(command_line(model, &command.arguments()));
@@ -219,11 +219,19 @@ fn for_selection(model: &mut Model, verb: Verb) -> Option<Command> {
 }
 
 /// The rules that the dry run of the command added.
-fn added_rules(command: &Command) -> Vec<Line> {
+fn added_rules(model: &Model, command: &Command) -> Vec<Line> {
     let mut lines = Vec::new();
     for after in &command.results {
         let key = after.key();
-        let added = Diff::new(command.objects.iter().find(|it| it.key() == key), after).added;
+        // It is new, or in a namespace that is not shown.
+        let Some(before) = model.objects.stored(&key) else {
+            lines.push(Tone::Warning.line(format!("! also writes {key}")));
+            continue;
+        };
+        let added = Diff::new(Some(before), after).added;
+        if added.is_empty() {
+            continue;
+        }
         lines.push(
             Tone::Warning.line(format!("! widens {key} by {}", pluralize(added.len(), "rule"))),
         );

@@ -1,5 +1,6 @@
 //! What one proposal or policy knows about a call that it denies.
 
+use ipnet::IpNet;
 use netenf_analysis::fit::workload_of;
 use netenf_api::{
     Backend, Direction, Entity, Mode, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation,
@@ -15,7 +16,6 @@ use netenf_proposals::render;
 use netenf_proposals::text::NextStep;
 
 use super::Call;
-use crate::default_deny::is_default_deny;
 
 /// One end of a call.
 #[derive(Debug, Clone, PartialEq)]
@@ -44,6 +44,8 @@ pub(crate) enum Listing {
 pub enum Opening {
     /// By the labels, identity or addresses of the peer.
     Narrowest,
+    /// By the addresses that node agents or manifests show, since the source hides them.
+    Addresses(Vec<IpNet>),
     /// By the domain name of the server.
     Name,
     /// For all nodes, since no rule names a single one.
@@ -75,9 +77,6 @@ impl Entry {
         };
         let mut entry = Self::of_item(object, item, Listing::Violation(violation.action));
         let obstacle = match violation.reason {
-            _ if is_default_deny(object) => {
-                "its workload has no policies of its own, which promoting the namespace creates"
-            }
             ViolationReason::DeniedByPolicy => "a policy of another tier denies it",
             ViolationReason::Unexpected => "the enforcer denies it although a rule allows it",
             ViolationReason::NoRule => return entry,
@@ -107,6 +106,7 @@ impl Opening {
     pub fn scope(&self) -> &str {
         match self {
             Self::Narrowest => "it",
+            Self::Addresses(_) => "it by the known addresses",
             Self::Name => "it by its name",
             Self::Nodes => "it for all nodes",
             Self::AnyAddress => "the port at every address",
@@ -120,7 +120,12 @@ impl Opening {
     /// The flags that `allow` needs for it; `None` if no rule works.
     pub fn flags(&self) -> Option<&'static [&'static str]> {
         match self {
-            Self::Narrowest | Self::Name | Self::Nodes | Self::AnyAddress | Self::Port => Some(&[]),
+            Self::Narrowest
+            | Self::Addresses(_)
+            | Self::Name
+            | Self::Nodes
+            | Self::AnyAddress
+            | Self::Port => Some(&[]),
             Self::Any | Self::AnyCaller => Some(&["--any"]),
             Self::Network => Some(&["--cidr", "NETWORK"]),
             Self::Impossible(_) => None,

@@ -5,10 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use netenf_analysis::connection::{self, Route, Via};
-use netenf_analysis::fit::workload_of;
 use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{Backend, Direction, PeerRef};
+use netenf_api::{Backend, Direction, Mode, PeerRef};
 use netenf_learn::PeerType;
 use netenf_objects::{Index, translation};
 use netenf_policy::dns::DomainName;
@@ -19,7 +18,8 @@ use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
 use crate::allow::is_for;
-use crate::call::{Call, Calls, Entry, Listing};
+use crate::call::{Call, Calls, Entry, Listing, workload_of};
+use crate::default_deny;
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 
@@ -31,12 +31,31 @@ pub(super) fn add_entries(store: &impl StoreView, index: &Index, call: &mut Call
         let own = objects
             .filter(|object| object.direction() == Some(direction) && is_for(object, subject));
         // A proposal beside a policy is left over from its promotion.
-        let Some(object) = own.max_by_key(|object| object.mode()) else { continue };
-        let is_listed = call.entries.iter().any(|entry| entry.object == object.key());
-        if !is_listed && denies(store, index, object, call).unwrap_or(true) {
-            call.entries.extend(Entry::unlisted(object, call, index));
+        let own = own.max_by_key(|object| object.mode());
+        let is_protected = own.is_some_and(|object| object.mode() == Some(Mode::Protect));
+        let closing = if is_protected { None } else { closing(store, index, subject, direction) };
+        for object in own.into_iter().chain(closing) {
+            let is_listed = call.entries.iter().any(|entry| entry.object == object.key());
+            if !is_listed && denies(store, index, object, call).unwrap_or(true) {
+                call.entries.extend(Entry::unlisted(object, call, index));
+            }
         }
     }
+}
+
+/// The default-deny that applies to the pods of `subject`.
+fn closing<'a>(
+    store: &'a impl StoreView,
+    index: &Index,
+    subject: &PeerRef,
+    direction: Direction,
+) -> Option<&'a Resource> {
+    let stored = default_deny::stored(store, subject.namespace.as_deref()?).into_iter();
+    let policy =
+        stored.map(|stored| &stored.object).find(|policy| policy.direction() == Some(direction))?;
+    let pods = pods(store, index, subject);
+    let mut labels = pods.iter().filter_map(Endpoint::as_pod).map(|pod| &pod.labels);
+    labels.any(|labels| default_deny::selects(policy, labels)).then_some(policy)
 }
 
 /// Removes the unlisted entries of ends that are not known to deny their call.
@@ -54,6 +73,10 @@ pub(super) fn retain_denying(
             else {
                 return true;
             };
+            // It has no workload under which it could list the call.
+            if default_deny::is_default_deny(object) {
+                return false;
+            }
             let denied = evaluated.entry(entry.object.clone()).or_insert_with(|| {
                 let calls = Calls::denied_by(&[object], store.objects(), traffic);
                 let own = calls
@@ -116,7 +139,12 @@ pub(super) fn pods(store: &impl StoreView, index: &Index, peer: &PeerRef) -> Vec
 }
 
 /// `None` if that is not known.
-fn denies(store: &impl StoreView, index: &Index, object: &Resource, call: &Call) -> Option<bool> {
+pub(super) fn denies(
+    store: &impl StoreView,
+    index: &Index,
+    object: &Resource,
+    call: &Call,
+) -> Option<bool> {
     // A mesh knows a client by its identity, which only its own reports show.
     if object.backend() == Backend::Istio {
         return None;

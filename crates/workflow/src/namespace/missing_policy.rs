@@ -2,24 +2,19 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::api::networking::v1::NetworkPolicySpec;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
 use netenf_analysis::preflight::enforcer_of;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{
-    Backend, Direction, IstioPolicySpec, Mode, PeerRef, Protocol, Provenance, RuleEvidence,
-    TargetRef, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposalSpec,
-};
-use netenf_learn::name::policy_name;
+use netenf_api::{Backend, Direction};
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::{Enforcer, Index};
-use netenf_proposals::lifecycle::{self, Resource};
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
 use crate::message::{Level, RequestError, UserMessage};
+use crate::new_policy;
 use crate::store_view::StoreView;
 
 /// What a namespace lacks before all of its directions can be closed.
@@ -28,6 +23,7 @@ pub(super) struct MissingPolicies {
     pub(super) policies: Vec<Resource>,
     /// What stays open all the same.
     pub(super) warnings: Vec<UserMessage>,
+    pub(super) backend: Backend,
 }
 
 impl MissingPolicies {
@@ -63,19 +59,17 @@ impl MissingPolicies {
         let ignored = own.iter().filter(|object| object.is_ignored());
         let mut open: BTreeSet<String> =
             ignored.map(|object| format!("{} (ignored)", object.key().name)).collect();
-        let (mut policies, lookups) = (Vec::new(), dns_rules(objects(), index));
+        let (mut policies, lookups) = (Vec::new(), new_policy::dns_rules(objects(), index));
         for workload in &workloads {
             for &direction in directions {
                 if targets.contains(&(&*workload.kind, &*workload.name, direction))
-                    || names.contains(&policy_name(workload, render::learned_direction(direction)))
+                    || names.contains(&new_policy::key_for(workload, direction).name)
                 {
                     continue;
                 }
-                match new_policy(index, workload, backend, direction) {
+                match closing_policy(index, workload, backend, direction) {
                     Ok(mut policy) => {
-                        for rule in lookups.iter().filter(|_| direction == Direction::Egress) {
-                            lifecycle::add_hop_rule(&mut policy, rule.clone());
-                        }
+                        new_policy::allow_lookups(&mut policy, &lookups);
                         policies.push(policy);
                     }
                     Err(cause) => {
@@ -90,15 +84,29 @@ impl MissingPolicies {
                 .push(Level::Warning.message(format!("these stay open: {}", list_some(open, 5))));
         }
         if backend == Backend::Istio {
-            let text = "egress stays open, because Istio's policies cannot restrict it";
-            let hint = advice![
-                "for NetworkPolicies, use ",
-                Subcommand::Install.with(["--provider", "node"])
-            ];
-            warnings.push(Level::Warning.message(text).with_hint(hint));
+            warnings.push(limits_of_istio(&own));
         }
-        Ok(Self { policies, warnings })
+        Ok(Self { policies, warnings, backend })
     }
+}
+
+/// Says what Istio's policies leave open in a namespace with these `objects`.
+fn limits_of_istio(objects: &[&Resource]) -> UserMessage {
+    let allows_everyone = |object: &&&Resource| {
+        let spec = object.as_policy().and_then(|policy| policy.spec.istio.as_ref());
+        spec.is_some_and(|spec| spec.rules.iter().any(|rule| rule.from.is_empty()))
+    };
+    let names: Vec<String> =
+        objects.iter().filter(allows_everyone).map(|object| object.key().name).collect();
+    let mut text = "with Istio's policies, all egress and all new workloads stay open".to_owned();
+    if !names.is_empty() {
+        text = format!(
+            "{text}; they cannot name a caller outside the mesh, so these admit everyone to a port: {}",
+            list_some(names, 5)
+        );
+    }
+    let command = Subcommand::Install.with(["--provider", "node"]);
+    Level::Warning.message(text).with_hint(advice!["NetworkPolicies close these; use ", command])
 }
 
 /// The workloads of the namespace that have pods or will get some. Fails if there are none.
@@ -124,7 +132,7 @@ fn workloads(
 }
 
 /// A policy without rules, or why none can close this direction.
-fn new_policy(
+fn closing_policy(
     index: &Index,
     workload: &Workload,
     backend: Backend,
@@ -139,66 +147,10 @@ fn new_policy(
     }
     let selector = index.selector(workload).filter(|selector| !selector.is_empty());
     let selector = render::selector(&selector.ok_or("no label selects its pods")?);
-    let spec = WorkloadNetworkPolicyProposalSpec {
-        target_ref: Some(TargetRef::new(&workload.kind, &workload.name)),
-        direction: Some(direction),
-        ..empty_spec(backend, direction, selector)
-    };
-    let name = policy_name(workload, render::learned_direction(direction));
-    let namespace = Some(workload.namespace.to_string());
-    let policy = Resource::from(WorkloadNetworkPolicy {
-        metadata: ObjectMeta { name: Some(name), namespace, ..ObjectMeta::default() },
-        spec: spec.to_policy_spec(Mode::Monitor),
-        status: None,
-    });
+    let policy = new_policy::for_workload(workload, backend, direction, selector);
     let enforcer = enforcer_of(index, &policy, Enforcer::Unknown);
     if backend == Backend::Istio && matches!(enforcer, Enforcer::Absent { .. }) {
         return Err("outside the mesh");
     }
     Ok(policy)
-}
-
-fn empty_spec(
-    backend: Backend,
-    direction: Direction,
-    selector: LabelSelector,
-) -> WorkloadNetworkPolicyProposalSpec {
-    match backend {
-        Backend::Kubernetes => WorkloadNetworkPolicyProposalSpec::kubernetes(NetworkPolicySpec {
-            pod_selector: Some(selector),
-            policy_types: Some(vec![direction.to_string()]),
-            ..NetworkPolicySpec::default()
-        }),
-        Backend::Istio => WorkloadNetworkPolicyProposalSpec::istio(IstioPolicySpec {
-            selector,
-            rules: Vec::new(),
-        }),
-    }
-}
-
-/// The rules for the cluster's DNS: those that learning has written, which include caches on the
-/// nodes, or else those for its pods. A workload that only looks names up has no proposal.
-fn dns_rules<'a>(objects: impl Iterator<Item = &'a Resource>, index: &Index) -> Vec<RuleEvidence> {
-    let rule = |peer: PeerRef, selector, protocol, port| RuleEvidence {
-        selector,
-        ..RuleEvidence::new(peer, port, protocol, Provenance::Infrastructure)
-    };
-    for object in objects.filter(|object| object.direction() == Some(Direction::Egress)) {
-        let learned = object.evidence().iter().filter(|entry| lifecycle::is_for_dns(entry));
-        let rules: Vec<_> = learned
-            .map(|entry| {
-                rule(entry.peer.clone(), entry.selector.clone(), entry.protocol, entry.port)
-            })
-            .collect();
-        if !rules.is_empty() {
-            return rules;
-        }
-    }
-    let Some(dns) = index.dns() else { return Vec::new() };
-    let namespace = Some(dns.namespace.to_string());
-    let peer = PeerRef { kind: Some("Dns".to_owned()), namespace, ..PeerRef::default() };
-    let of_protocol = |protocol| {
-        rule(peer.clone(), Some(render::selector(&dns.selector)), protocol, Some(dns.port))
-    };
-    [Protocol::Tcp, Protocol::Udp].map(of_protocol).into()
 }

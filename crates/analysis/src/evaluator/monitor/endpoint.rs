@@ -47,6 +47,14 @@ impl<'a> EndpointResolver<'a> {
         }
     }
 
+    /// Whether the network plugin restarted at an end of the edge when that was last seen.
+    pub(super) fn is_during_restart(&self, edge: &ObservedEdge) -> bool {
+        let Some(time) = edge.last else { return false };
+        let mut ends =
+            [&edge.source, &edge.destination].into_iter().filter_map(|end| end.peer.workload());
+        ends.any(|workload| self.index.is_plugin_restarting(&workload, time))
+    }
+
     /// A pod's call to the API server, if the network plugin checks the address of its Service.
     pub(super) fn to_api_service(&self, edge: &ObservedEdge) -> Option<ObservedEdge> {
         let is_call = edge.source.labels.is_some()

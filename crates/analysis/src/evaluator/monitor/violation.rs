@@ -204,6 +204,9 @@ fn add(known: &mut Violation, again: &Violation) {
         known.reason = again.reason;
         known.decided_by.clone_from(&again.decided_by);
     }
+    if known.dest.names.is_empty() {
+        known.dest.names.clone_from(&again.dest.names);
+    }
     known.count = known.count.saturating_add(again.count);
     if again.first_seen.0 != Time::UNIX_EPOCH {
         known.first_seen.0 = known.first_seen.0.min(again.first_seen.0);

@@ -117,7 +117,7 @@ impl Settings {
         self.value("allow-localhost") != Some("policy")
     }
 
-    pub(super) fn has_optional_isolation(&self) -> bool {
+    pub(crate) fn has_optional_isolation(&self) -> bool {
         self.value("enable-non-default-deny-policies") != Some("false")
     }
 

@@ -1,4 +1,4 @@
-use netenf_api::metadata::EXTENDED_RULES_ANNOTATION;
+use netenf_api::metadata::{DNS_PROXY_ANNOTATION, EXTENDED_RULES_ANNOTATION, SUSPENDED_ANNOTATION};
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_objects::Enforcer;
 use netenf_objects::istio::DryRunSupport;
@@ -160,4 +160,52 @@ fn an_isolating_companion_never_exists_alone(#[case] support: ExtendedSupport, #
         ExtendedState { companion: Some(&companion), ..enforced_by(support) },
     );
     assert_eq!(described(&steps[..2]), [&format!("delete {kind}"), "delete NetworkPolicy"]);
+}
+
+/// An egress policy that asks for the DNS proxy, and whose outside server is in this state.
+fn with_outside_server(mode: Mode, state: &str) -> WorkloadNetworkPolicy {
+    let mut policy = json!(policy(mode, &[]));
+    policy["metadata"]["annotations"] = json!({DNS_PROXY_ANNOTATION: "true"});
+    policy["spec"]["kubernetes"] = json!({"podSelector": {}, "policyTypes": ["Egress"]});
+    let item = json!({"id": "u1", "peer": {"kind": "External", "address": "203.0.113.7"}, "port": 443,
+        "protocol": "TCP", "reason": "External", "accepted": state == "blocked"});
+    match state {
+        "by name" => {
+            policy["spec"]["extendedRules"] =
+                json!([{"peer": {"domainName": "a.example.com"}, "ports": [{"port": 443}]}]);
+        }
+        "by address" => {}
+        _ => policy["status"] = json!({"uncovered": [item]}),
+    }
+    match state {
+        "suspended" => policy["metadata"]["annotations"][SUSPENDED_ANNOTATION] = json!("now"),
+        "not asked for" => policy["metadata"]["annotations"] = json!({}),
+        _ => {}
+    }
+    serde_json::from_value(policy).unwrap()
+}
+
+#[rstest]
+#[case(Mode::Monitor, "undecided", None)]
+#[case(Mode::Monitor, "by name", None)]
+#[case(Mode::Monitor, "by address", Some("delete"))]
+#[case(Mode::Monitor, "blocked", Some("delete"))]
+#[case(Mode::Monitor, "suspended", Some("delete"))]
+#[case(Mode::Monitor, "not asked for", Some("delete"))]
+#[case(Mode::Protect, "by name", Some("replace"))]
+#[case(Mode::Protect, "undecided", Some("delete"))]
+fn the_dns_proxy_stays_only_while_it_is_needed(
+    #[case] mode: Mode,
+    #[case] state: &str,
+    #[case] expected: Option<&str>,
+) {
+    let cilium = ExtendedState { has_dns_proxy: true, ..enforced_by(ExtendedSupport::Cilium) };
+    let steps = plan(&with_outside_server(Mode::Monitor, "undecided"), None, cilium);
+    let [proxy] = <[NativePolicy; 1]>::try_from(written(&steps)).unwrap();
+    assert_eq!(proxy.spec["enableDefaultDeny"], json!({"egress": false, "ingress": false}));
+
+    let cilium = ExtendedState { companion: Some(&proxy), ..cilium };
+    let steps = described(&plan(&with_outside_server(mode, state), None, cilium));
+    let write = steps.iter().find_map(|step| step.strip_suffix(" CiliumNetworkPolicy"));
+    assert_eq!(write, expected);
 }

@@ -89,6 +89,18 @@ impl TrafficEvaluator<'_> {
         cause: &DenialCause,
         edge: &ObservedEdge,
     ) -> Vec<DeniedTraffic> {
+        let mut found = self.attribute_denial(reported, cause, edge);
+        // A plugin that restarts denies the pods that it does not know yet, whatever the rules are.
+        found.retain(|denied| !(denied.is_unexpected && self.resolver.is_during_restart(edge)));
+        found
+    }
+
+    fn attribute_denial(
+        &mut self,
+        reported: Option<Direction>,
+        cause: &DenialCause,
+        edge: &ObservedEdge,
+    ) -> Vec<DeniedTraffic> {
         let (monitor, compiled) = (self.monitor, self.compile(edge));
         let named = cause.by.as_deref().and_then(|by| {
             let mut named = monitor.named(by.namespace.as_deref().unwrap_or_default(), &by.name);

@@ -160,3 +160,37 @@ fn a_repeat_does_not_hide_an_unexpected_denial(
         policy.status.unwrap().violations.iter().map(|listed| listed.reason).collect();
     assert_eq!(listed, expected);
 }
+
+#[rstest]
+#[case::at_the_server("n1", 150, &[])]
+#[case::just_after("n1", 230, &[])]
+#[case::long_before("n1", 50, &[Unexpected])]
+#[case::on_another_node("n2", 150, &[Unexpected])]
+fn a_denial_during_a_restart_of_the_plugin_is_not_unexpected(
+    #[case] node: &str,
+    #[case] start: i64,
+    #[case] expected: &[ViolationReason],
+) {
+    let pod = |namespace: &str, (kind, name): (&str, &str), node: &str| {
+        let owner = json!({"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": name, "controller": true});
+        let container = json!({"name": name, "image": "", "imageID": "", "ready": true, "restartCount": 1,
+            "state": {"running": {"startedAt": time(start)}}});
+        json!({"apiVersion": "v1", "kind": "Pod",
+            "metadata": {"namespace": namespace, "name": name, "labels": {"app": name}, "ownerReferences": [owner]},
+            "spec": {"nodeName": node, "containers": []},
+            "status": {"phase": "Running", "containerStatuses": [container]}})
+    };
+    let plugin = json!({"apiVersion": "apps/v1", "kind": "DaemonSet",
+        "metadata": {"namespace": "kube-system", "name": "cilium"},
+        "spec": {"selector": {}, "template": {"spec": {"hostNetwork": true, "containers": []}}}});
+    let objects = [
+        plugin,
+        pod("kube-system", ("DaemonSet", "cilium"), node),
+        pod("shop", ("Deployment", "db"), "n1"),
+    ];
+    let index = read(&objects.map(|object| object.to_string()).join("\n"));
+    let found = [80, 81].map(|port| {
+        reasons(&index, policy("protect", None, &json!({})), &DenialCause::default(), port)
+    });
+    assert_eq!(found, [expected, &[NoRule]]);
+}

@@ -1,0 +1,154 @@
+//! Gives a workload that the default-deny closes policies of its own. A rule in the default-deny
+//! would be for all future pods.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use netenf_api::metadata::{REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
+use netenf_api::{Backend, Direction, PeerRef, Provenance, UncoveredReason};
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::{Index, translation};
+use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
+use netenf_proposals::{render, text};
+
+use super::changes::Changes;
+use super::unlisted;
+use crate::allow::{is_for, peer_selector};
+use crate::call::{Call, Entry, workload_of};
+use crate::default_deny::{self, is_default_deny};
+use crate::message::{Level, RequestError};
+use crate::new_policy;
+use crate::plan::Plan;
+use crate::store_view::StoreView;
+
+/// Replaces the entries of `call` in a default-deny by entries in the policies of its workloads.
+pub(super) fn move_entries<S: StoreView>(
+    store: &S,
+    index: &Index,
+    call: &mut Call,
+    changes: &mut Changes,
+    plan: &mut Plan,
+) -> Result<(), S::Error> {
+    let is_closing = |entry: &mut Entry| {
+        store.may_change(&entry.object.namespace)
+            && store.find(&entry.object).is_some_and(|stored| is_default_deny(&stored.object))
+    };
+    let entries: Vec<Entry> = call.entries.extract_if(.., is_closing).collect();
+    for entry in entries {
+        let Some(closing) = changes.get(store, &entry.object) else { continue };
+        let Some(direction) = closing.direction() else { continue };
+        changes.set(store, without_violation(closing.clone(), &entry.item.id));
+        let (subject, _) = call.subject_and_peer(direction);
+        let workload = workload_of(subject).ok_or_else(|| without_labels(subject))?;
+        if adopt(store, index, (subject, &workload), changes)? {
+            let text = format!("{} now has policies of its own", text::peer(subject));
+            plan.follow_ups.push(Level::Info.message(text));
+        }
+        let own = changes.get(store, &own_key(store, (subject, &workload), direction));
+        if let Some(own) =
+            own.filter(|own| call.entries.iter().all(|other| other.object != own.key()))
+            && unlisted::denies(store, index, own, call) != Some(false)
+        {
+            let entry = Entry::unlisted(own, call, index);
+            call.entries.extend(entry);
+        }
+    }
+    call.entries.retain(|entry| !changes.deleted.contains(&entry.object));
+    Ok(())
+}
+
+/// Lets policies of the workload take the place of each default-deny that selects it. Returns whether
+/// one did.
+fn adopt<S: StoreView>(
+    store: &S,
+    index: &Index,
+    (subject, workload): (&PeerRef, &Workload),
+    changes: &mut Changes,
+) -> Result<bool, S::Error> {
+    let pods = match index.selector(workload) {
+        Some(selector) => Some(render::selector(&selector)),
+        None => peer_selector(store, subject)?,
+    };
+    let labels = pods.as_ref().map(|pods| translation::selector(pods).0.labels);
+    let (pods, labels) = pods
+        .zip(labels.filter(|labels| !labels.is_empty()))
+        .ok_or_else(|| without_labels(subject))?;
+    let objects = || store.objects().iter().map(|stored| &stored.object);
+    let mut others = default_deny::labels_of_workloads(objects(), &workload.namespace);
+    others.extend(index.workload_labels(&workload.namespace).map(|(_, labels)| labels.clone()));
+    let mut is_adopted = false;
+    for stored in default_deny::stored(store, &workload.namespace) {
+        let closing = changes.get(store, &stored.object.key()).unwrap_or(&stored.object).clone();
+        let (Some(direction), Some(mode)) = (closing.direction(), closing.mode()) else { continue };
+        if !default_deny::selects(&closing, &labels) {
+            continue;
+        }
+        let key = own_key(store, (subject, workload), direction);
+        let mut policy = changes.get(store, &key).cloned().unwrap_or_else(|| {
+            let mut policy =
+                new_policy::for_workload(workload, Backend::Kubernetes, direction, pods.clone());
+            new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects(), index));
+            policy
+        });
+        // The workload stays as closed as it is, and for as long.
+        if policy.mode() < Some(mode) {
+            policy = new_policy::in_mode(policy, mode);
+            for name in [REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION] {
+                policy.set_annotation(name, closing.annotation(name).map(str::to_owned));
+            }
+        }
+        if store.find(&key.counterpart()).is_some_and(has_nothing_to_review) {
+            changes.deleted.insert(key.counterpart());
+        }
+        changes.set(store, policy);
+        let own = BTreeSet::from([labels.clone()]);
+        changes.set(store, default_deny::leaving_out(&closing, &own, &others));
+        is_adopted = true;
+    }
+    Ok(is_adopted)
+}
+
+/// The key of the workload's policy, which may not exist yet.
+fn own_key(
+    store: &impl StoreView,
+    (subject, workload): (&PeerRef, &Workload),
+    direction: Direction,
+) -> ResourceKey {
+    let mut objects = store.objects().iter().map(|stored| &stored.object);
+    let own = objects.find(|object| {
+        object.as_policy().is_some()
+            && object.direction() == Some(direction)
+            && is_for(object, subject)
+    });
+    own.map_or_else(|| new_policy::key_for(workload, direction), Resource::key)
+}
+
+/// Whether a proposal has only lookups and blocked attempts. Other rules stay in it, since nobody has
+/// reviewed them.
+fn has_nothing_to_review(proposal: &Stored) -> bool {
+    let object = &proposal.object;
+    !object.is_derived()
+        && object.evidence().iter().all(|rule| rule.provenance == Provenance::Infrastructure)
+        && object.uncovered().iter().all(|item| item.reason == UncoveredReason::Unanswered)
+}
+
+fn without_violation(mut policy: Resource, id: &str) -> Resource {
+    if let Resource::Policy(policy) = &mut policy
+        && let Some(status) = &mut Arc::make_mut(policy).status
+    {
+        status.violations.retain(|violation| violation.id != id);
+        status.acknowledged_violations.retain(|entry| entry.violation.id != id);
+        status.active_violation_count = i64::try_from(status.violations.len()).unwrap_or(i64::MAX);
+    }
+    policy
+}
+
+fn without_labels(subject: &PeerRef) -> RequestError {
+    RequestError::new(
+        format!(
+            "no label selects only the pods of {}, so they cannot get policies",
+            text::peer(subject)
+        ),
+        "give them a label such as app.kubernetes.io/name; in a folder, add --cluster-state",
+    )
+}
