@@ -151,7 +151,7 @@ test-e2e: deps ## On a local cluster with kubelets and pods, as root
 test-on-cilium: export ENFORCER = cilium
 test-on-cilium: deps ## From install to protect mode on a local cluster with Cilium, as root; not part of `make test-all`
 	$(CARGO) build --locked $(ALL) --bins --test e2e
-	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored cilium::
+	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored --test-threads=1 cilium
 
 test-kernel: deps ## The node agent with real traffic in network namespaces, as root
 	@CI=1 tests/run.sh kernel

@@ -962,6 +962,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-failed -d 'Protect the policies that pass, and list the others by cause'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l recheck -d 'Also run the preflight of policies that protect already; a dry run of only such policies always does'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l default-deny -d 'In namespaces whose workloads are all protected, also deny the traffic of future workloads'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l no-default-deny -d 'Leave the future workloads of namespace/NAME open'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dns-proxy -d 'For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend, and change no mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -1787,7 +1789,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that lists sockets'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that reads its /proc'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s y -l yes -d 'Use the certificates of Goldmane or Hubble Relay without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'

@@ -892,6 +892,8 @@ never\:"Never"))' \
 '--skip-failed[Protect the policies that pass, and list the others by cause]' \
 '--recheck[Also run the preflight of policies that protect already; a dry run of only such policies always does]' \
 '(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
+'(--default-deny)--no-default-deny[Leave the future workloads of namespace/NAME open]' \
+'(--protect --resume)--dns-proxy[For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers]' \
 '(--monitor --protect --output-dir --accept-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
@@ -1705,7 +1707,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
-'(--enforce)--sockets[Also learn the connections that are open already, with a pod on each node that lists sockets]' \
+'(--enforce)--sockets[Also learn the connections that are open already, with a pod on each node that reads its /proc]' \
 '-y[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \

@@ -17,7 +17,7 @@ pub(crate) use netenf_proposals::text::{
     escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, workload,
 };
 
-pub(crate) use confirm::{ask, can_ask, confirm};
+pub(crate) use confirm::{agrees, ask, can_ask, confirm};
 pub(crate) use message::{
     HeldMessages, Reporter, place, report, report_advice, report_error, report_message, set_place,
 };

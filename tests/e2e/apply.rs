@@ -28,7 +28,7 @@ fn gated_pods_start_and_only_declared_connections_work() {
 fn real_servers_from_a_kustomization_answer_behind_default_deny() {
     let Some(_release) = Release::shared() else { return };
     let (cluster, store) = (Cluster::shared(), Namespace::create("store"));
-    cluster.load(&image::servers().unwrap()).unwrap();
+    cluster.load(&image::from_debian("servers").unwrap()).unwrap();
     let words = format!("apply -k {REPOSITORY}/tests/e2e/store/prod --wait --timeout 3m");
     let mut command = cluster.admin().plugin(&words);
     command.env("PATH", peer_program("kubectl").with_file_name(""));

@@ -96,10 +96,14 @@ impl User {
     }
 
     pub(crate) fn deploy(&self, name: &str, pod: &Value) {
+        self.deploy_in("default", name, pod);
+    }
+
+    pub(crate) fn deploy_in(&self, namespace: &str, name: &str, pod: &Value) {
         let labels = json!({"app": name});
         let template = json!({"metadata": {"labels": labels}, "spec": pod});
         let spec = json!({"selector": {"matchLabels": labels}, "template": template});
-        let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name}, "spec": spec});
+        let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": namespace, "name": name}, "spec": spec});
         self.0.apply(&deployment.to_string()).unwrap();
     }
 

@@ -21,6 +21,7 @@ mod protection;
 mod release;
 mod review;
 mod roles;
+mod shop;
 mod soak;
 mod sockets;
 mod summary;

@@ -40,8 +40,8 @@ install_package() {
 # Unpacks the programs in debian.txt and the libraries that this machine lacks. Installing them would start servers.
 unpack_debian() {
   "$peers/../require.sh" apt-get
-  local wanted plan missing archive program
-  mapfile -t wanted < <(cut -d' ' -f2 "$peers/$name/debian.txt")
+  local wanted plan missing archive program pattern
+  mapfile -t wanted < <(cut -d' ' -f2 "$peers/$name/debian.txt" | sort -u)
   ((EUID != 0)) || apt-get update -qq >&2 || echo "note: some package lists are out of date" >&2
   plan=$(apt-get install --simulate --no-install-recommends "${wanted[@]}") ||
     fail 3 "cannot find ${wanted[*]}; run apt-get update"
@@ -50,7 +50,16 @@ unpack_debian() {
   (cd "$part/root" && apt-get download -qq "${wanted[@]}" "${missing[@]}" >&2) ||
     fail 3 "cannot download ${wanted[*]}; run apt-get update"
   for archive in "$part"/root/*.deb; do dpkg-deb --extract "$archive" "$part/root"; done
-  while read -r program _; do cp "$part"/root/usr/*bin/"$program" "$part"; done <"$peers/$name/debian.txt"
+  while read -r program _; do
+    # Wrappers of the same name are in /usr/bin, which sorts first.
+    cp "$(find "$part/root/usr" -path "*bin/$program" | LC_ALL=C sort | tail -n 1)" "$part"
+  done <"$peers/$name/debian.txt"
+  if [[ -f $peers/$name/data.txt ]]; then
+    mkdir "$part/data"
+    while read -r pattern; do
+      (cd "$part/root" && compgen -G "$pattern" | xargs cp --recursive --parents --target-directory="$part/data")
+    done <"$peers/$name/data.txt"
+  fi
   find "$part/root" -name 'lib*.so.*' -exec cp --dereference {} "$part/lib" \;
   rm -rf "$part/root"
 }
@@ -117,7 +126,7 @@ package=$(choose_package)
 if [[ -n $package ]]; then
   result=$cache/${package/=/-}
 elif [[ -f $peers/$name/debian.txt ]]; then
-  result=$cache/$(cat "$peers/$name/debian.txt" /etc/os-release | sha256sum | cut -d' ' -f1)
+  result=$cache/$(cat "$peers/$name"/*.txt /etc/os-release | sha256sum | cut -d' ' -f1)
 else
   [[ -f $peers/$name/go.mod ]] || fail 2 "there is no test peer $peers/$name"
   cd "$peers/$name"

@@ -14,8 +14,8 @@ use crate::wiring::session::Session;
 
 /// Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
 ///
-/// A connection is opened at both ends. Name it by --from and --to, or by the ID that begins with c
-/// and that promote and confirm print for a namespace. The other IDs change one policy.
+/// A connection is opened at both ends. Name it by --from and --to, or by its ID, which begins with c.
+/// The other IDs change one policy. A workload under a default-deny gets policies of its own.
 ///
 /// IDs are those that diff, violations and the preflight print; the first four characters are
 /// enough if they are unique. By default an external peer is allowed only by the addresses that
@@ -88,7 +88,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Args { peer: true, .. } => AllowBy::Peer,
         Args { .. } => AllowBy::Narrowest,
     };
-    if let Some(connections) = connections {
+    let of_new_workloads = || netenf_workflow::connections_of_new_workloads(&session, &args.ids);
+    if let Some(connections) = connections.or_else(of_new_workloads) {
         let traffic = session.expected_traffic(&args.objects.state(), store)?;
         let mut plan = netenf_workflow::allow_connections(&session, &traffic, &connections, by)?;
         if args.dry_run.mode.is_some() {

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use netenf_client::Connection;
+use netenf_proposals::lifecycle::end_of_trial;
 use netenf_proposals::text::format_duration;
 use netenf_workflow::{Level, Plan};
 
@@ -14,6 +16,9 @@ use crate::wiring::namespace_report::print_checks;
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
+
+/// The seconds that are left for reading and writing after the wait.
+const TIME_TO_CONFIRM: i64 = 30;
 
 /// Keep a policy in protect mode that would return to monitor mode
 ///
@@ -71,17 +76,27 @@ fn confirm_namespace(
     namespace: &str,
 ) -> Result<Exit, CommandError> {
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
-    if !plan.operations.is_empty() && args.dry_run.mode.is_none() && args.wait > 0 {
+    let wait = time_to_wait(global, &session, namespace, args.wait);
+    if !plan.operations.is_empty() && args.dry_run.mode.is_none() && wait > 0 {
         let text = format!(
-            "nothing was blocked so far; waiting {} for late flows",
-            format_duration(args.wait)
+            "no undecided connection was blocked so far; waiting {} for late flows",
+            format_duration(wait)
         );
         global.reporter.send([Level::Info.message(text)]);
         drop(session);
-        std::thread::sleep(Duration::from_secs(args.wait.unsigned_abs()));
+        std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
         (session, plan) = check_trial(global, args, namespace)?;
     }
     session.execute_for_namespace(namespace, plan)
+}
+
+/// The `wanted` seconds, or fewer if the trial would end meanwhile.
+fn time_to_wait(global: &GlobalArgs, session: &Session, namespace: &str, wanted: i64) -> i64 {
+    let objects = session.listing().objects.iter().map(|stored| &stored.object);
+    let own = objects.filter(|object| object.key().namespace == namespace);
+    let now = global.cluster.as_ref().map_or_else(clock::now, Connection::server_time);
+    let left = own.filter_map(end_of_trial).map(|end| end.as_second() - now.as_second()).min();
+    left.map_or(wanted, |left| wanted.min(left - TIME_TO_CONFIRM))
 }
 
 /// The confirmation, if nothing stands in its way. Otherwise that is printed.

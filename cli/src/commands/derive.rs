@@ -21,6 +21,9 @@ use crate::wiring::derivation::{
 mod audit;
 mod explain;
 
+/// The policies of applications have no monitor mode, so they would block at once what is missing.
+const NEXT_IF_INCOMPLETE: &str = "next: supply what the warnings above ask for, and derive again; for workloads that run, promote namespace/NAME monitors first";
+
 /// The value of `--against` for the cluster's own policies.
 const CLUSTER: &str = "cluster";
 
@@ -303,9 +306,13 @@ impl Args {
             summary::report_blocked(&blocked);
             return Ok(exit);
         }
-        summary::report_missing(derivation, &policies);
+        let is_incomplete = summary::report_missing(derivation, &policies);
         summary::report_applications(derivation);
-        self.report_next_step(derivation, store.is_some());
+        if is_incomplete && self.input.is_for_applications() {
+            report(NEXT_IF_INCOMPLETE);
+        } else {
+            self.report_next_step(derivation, store.is_some());
+        }
         Ok(exit)
     }
 

@@ -20,6 +20,7 @@ mod draft;
 mod external;
 mod format;
 mod line;
+mod namespace;
 mod pair;
 mod traffic;
 mod without_rule;
@@ -32,7 +33,8 @@ use pair::{Pair, pair_with_older, pair_with_policies};
 /// Compares each proposal with the policy of the same name, or with --base an older folder with this
 /// one. Each line is a rule: + is new, - is removed, ~ is another port of a known peer or another
 /// mode, and ? is traffic without a rule, such as a violation. Exits with 1 if there is a
-/// difference. With --against-traffic, lists the recorded connections that the policies and
+/// difference. For namespace/NAME it lists connections instead of the rules of each object. With
+/// --against-traffic, lists the recorded connections that the policies and
 /// proposals would deny if they protected. With --draft or --delete, lists what a change of any
 /// policies would deny of the recorded connections, and what it would newly allow.
 #[derive(Debug, clap::Args)]
@@ -95,7 +97,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.connectivity {
         return args.compare_connectivity(global);
     }
-    let global = &global.with_store()?;
+    let is_summary =
+        args.output == Format::Text && args.filename.is_none() && !args.against_traffic;
+    let namespace = args.selection.namespace().ok().flatten().filter(|_| is_summary);
+    let global =
+        &namespace.map_or_else(|| global.clone(), |name| global.in_namespace(name)).with_store()?;
     let mut session = Session::open(global)?;
     if args.against_traffic {
         return args.compare_traffic(global, &session);
@@ -103,7 +109,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if matches!(args.output, Format::Text | Format::Markdown) {
         session.add_recent_use(global);
     }
-    args.compare_rules(global, &session)
+    match namespace {
+        Some(name) => args.compare_namespace(global, &session, name),
+        None => args.compare_rules(global, &session),
+    }
 }
 
 // === impl Args ===

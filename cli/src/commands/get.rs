@@ -1,10 +1,10 @@
 //! `get`: lists proposals and policies.
 
 use clap::ValueEnum;
-use netenf_api::{Provenance, RuleEvidence};
+use netenf_api::{Mode, Provenance, RuleEvidence};
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::State;
-use netenf_proposals::text::Subcommand;
+use netenf_proposals::lifecycle::{State, end_of_trial, has_time_limit};
+use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_store::{Resource, Stored};
 use serde_json::json;
 
@@ -23,6 +23,7 @@ mod tree;
 /// STATE is learning (no rules yet, or new rules within the last hour of the recording), stable (no
 /// new rules in that hour), ignored, monitor or protect. NEW counts the rules of that hour. UNCOVERED counts
 /// the connections that no rule allows; accepted(N) are those that a user accepted to be denied.
+/// BLOCKED counts the denied attempts that nobody has decided, and TRIAL is the time left to confirm.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # List everything in all namespaces
@@ -182,6 +183,13 @@ impl Args {
         if has_manifests {
             titles.extend(["NOT-SEEN", "NOT-DECLARED"]);
         }
+        let has_denials = !self.watch.is_given()
+            && found
+                .iter()
+                .any(|Stored { object, .. }| has_time_limit(object) || blocked(object) > 0);
+        if has_denials {
+            titles.extend(["BLOCKED", "TRIAL"]);
+        }
         let mut table = Table::new(&titles);
         for stored in found {
             let mut row = row(&stored.object);
@@ -193,6 +201,9 @@ impl Args {
             }
             if has_manifests {
                 row.extend(manifest_cells(&stored.object));
+            }
+            if has_denials {
+                row.extend(denial_cells(&stored.object));
             }
             table.row(row);
         }
@@ -244,6 +255,21 @@ fn manifest_cells(object: &Resource) -> [String; 2] {
     [
         count(|rule| rule.provenance == Provenance::Declared && rule.count == 0),
         count(|rule| rule.provenance == Provenance::Observed && rule.declared_by.is_empty()),
+    ]
+}
+
+/// The number of attempts that the policy has blocked, and that nobody has decided.
+fn blocked(object: &Resource) -> i64 {
+    let blocked = object.violations().iter().filter(|violation| violation.action == Mode::Protect);
+    blocked.map(|violation| violation.count).fold(0, i64::saturating_add)
+}
+
+/// That number, and the time until the end of the trial.
+fn denial_cells(object: &Resource) -> [String; 2] {
+    let left = end_of_trial(object).map(|end| (end.as_second() - clock::now().as_second()).max(0));
+    [
+        object.as_policy().map(|_| blocked(object).to_string()).unwrap_or_default(),
+        left.map(format_duration).unwrap_or_default(),
     ]
 }
 

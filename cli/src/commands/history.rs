@@ -1,5 +1,7 @@
 //! `history`: lists the revisions of proposals and policies.
 
+use netenf_proposals::lifecycle::{ResourceKey, unrecorded_revert};
+use netenf_workflow::StoreView as _;
 use serde_json::json;
 
 use crate::args::GlobalArgs;
@@ -10,8 +12,8 @@ use crate::wiring::session::Session;
 
 /// Show the changes of proposals and policies
 ///
-/// Each change by a command is stored as a revision, with the object after the change. Changes that
-/// you make in an editor are not recorded.
+/// Each change by a command is stored as a revision, with the object after the change. So is the
+/// end of a trial that nobody confirmed. Changes that you make in an editor are not recorded.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # List the changes of a workload's policies
@@ -45,7 +47,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         }
     }
     for (namespace, name) in names {
-        for revision in session.history(&namespace, &name)? {
+        let mut revisions = session.history(&namespace, &name)?;
+        let policy = session.find(&ResourceKey::policy(&namespace, &name));
+        if let Some(revert) =
+            policy.and_then(|stored| unrecorded_revert(&stored.object, revisions.iter()))
+        {
+            revisions.push(revert.numbered(revisions.last().map_or(1, |last| last.number + 1)));
+        }
+        for revision in revisions {
             table.row(vec![
                 format!("{namespace}/{name}"),
                 revision.number.to_string(),

@@ -19,7 +19,7 @@ use tempfile::TempDir;
 use self::certificates::Certificates;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{can_ask, confirm, escaped, print, report, report_advice};
+use crate::output::{agrees, can_ask, confirm, escaped, print, report, report_advice};
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
@@ -32,6 +32,9 @@ const DEFAULT_NAMESPACE: &str = "netenf";
 /// Images are pulled in this time, and node agents are replaced a few at a time.
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 
+const OPEN_CONNECTIONS: &str = "this source misses connections that are open already, such as database pools; \
+    a pod on each node finds them, with the node's PID and network namespaces, but without root or capabilities";
+
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Install or upgrade the agent in the cluster
@@ -43,7 +46,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Install the agent, with the source of flows that the cluster has
-  kubectl netenf install --image registry.example.com/netenf-agent
+  kubectl netenf install --image registry.example.com/netenf-agent --sockets
 
   # The same on flannel or a plain bridge, where nothing else enforces policies
   kubectl netenf install --image registry.example.com/netenf-agent --enforce
@@ -65,7 +68,8 @@ pub(crate) struct Args {
     /// plugin enforces nothing
     #[arg(long, conflicts_with = "provider")]
     enforce: bool,
-    /// Also learn the connections that are open already, with a pod on each node that lists sockets
+    /// Also learn the connections that are open already, with a pod on each node that lists
+    /// sockets; it needs the Pod Security level privileged
     #[arg(long, conflicts_with = "enforce")]
     sockets: bool,
     /// File with values of the chart (repeatable)
@@ -85,6 +89,7 @@ pub(crate) struct Args {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let helm = Helm::connect(global)?;
     let existing = helm.find_release(global.selected_namespace())?;
+    let is_new = existing.is_none();
     let (verb, defaults) = match &existing {
         Some(release) => ("upgraded", args.outdated_values(&helm, release)?),
         None => ("installed", args.first_values()?),
@@ -101,17 +106,25 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut arguments = args.for_helm(&release, folder.path());
     // A script that does not wait may create its Secret afterwards.
     if !timeout.is_zero() || args.yes || can_ask() {
-        arguments.extend(args.offer_certificates(&helm, &release, &arguments)?);
+        let dry_run = [&arguments[..], &["--dry-run=server".to_owned()]].concat();
+        let planned: Value = helm.query("install the chart", &dry_run)?;
+        arguments.extend(args.offer_certificates(&helm, &release, &planned)?);
+        if is_new
+            && lacks_sockets(&planned)
+            && can_ask()
+            && !args.yes
+            && args.dry_run.mode.is_none()
+        {
+            report(OPEN_CONNECTIONS);
+            arguments.push(format!("--set=nodeAgent.sockets={}", agrees("run these pods")?));
+        }
     }
     let answer: Value = helm.query("install the chart", &arguments)?;
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
     report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
-    if provider_of(&answer) != Some("node") && answer["config"]["nodeAgent"]["sockets"].is_null() {
-        report_advice(advice![
-            "hint: this source misses connections that are open already, such as database pools; ",
-            Subcommand::Install.with(["--sockets"]),
-            " finds them"
-        ]);
+    if lacks_sockets(&answer) {
+        let command = Subcommand::Install.with(["--sockets"]);
+        report_advice(advice![format!("warning: {OPEN_CONNECTIONS}\nhint: run "), command]);
     }
     if args.dry_run.mode.is_none() && !timeout.is_zero() {
         await_agent(&helm.cluster, &release, timeout)?;
@@ -119,7 +132,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report_advice(advice![
             "the agent runs; ",
             Command::from(Subcommand::Learn).in_all_namespaces(),
-            " shows what it sees and proposes"
+            " shows what it sees, and ",
+            Subcommand::Promote.with(["namespace/NAME"]),
+            " begins to protect a namespace"
         ]);
     }
     Ok(Exit::Done)
@@ -164,11 +179,9 @@ impl Args {
         &self,
         helm: &Helm,
         release: &Release,
-        arguments: &[String],
+        planned: &Value,
     ) -> Result<Option<String>, CommandError> {
-        let dry_run = [arguments, &["--dry-run=server".to_owned()]].concat();
-        let planned: Value = helm.query("install the chart", &dry_run)?;
-        let provider = provider_of(&planned).unwrap_or_default();
+        let provider = provider_of(planned).unwrap_or_default();
         let needed =
             Certificates::needed(&helm.cluster, provider, &release.namespace, &planned["config"])?;
         let Some(certificates) = needed else { return Ok(None) };
@@ -219,6 +232,11 @@ impl Args {
 fn provider_of(release: &Value) -> Option<&str> {
     let (_, rest) = release["manifest"].as_str()?.split_once("--provider-name=")?;
     rest.split(|letter: char| !letter.is_ascii_lowercase()).next()
+}
+
+/// Whether the release misses open connections, and the user has not decided about that.
+fn lacks_sockets(release: &Value) -> bool {
+    provider_of(release) != Some("node") && release["config"]["nodeAgent"]["sockets"].is_null()
 }
 
 /// The chart's defaults for the connection to the source of flows.

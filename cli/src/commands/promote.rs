@@ -30,7 +30,8 @@ mod preflight_table;
 /// counts what policies in protect mode allow, and not what others only monitor.
 ///
 /// namespace/NAME covers both directions of every workload. With --protect it asks about each connection
-/// that would be blocked, and on a cluster it starts a trial of ten minutes, which confirm ends.
+/// that would be blocked, and on a cluster it starts a trial of ten minutes, which confirm ends. Future
+/// workloads may then only look names up.
 ///
 /// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
 #[derive(Debug, clap::Args)]
@@ -96,6 +97,12 @@ pub(crate) struct Args {
     /// In namespaces whose workloads are all protected, also deny the traffic of future workloads
     #[arg(long, requires = "protect", conflicts_with = "revert_after")]
     default_deny: bool,
+    /// Leave the future workloads of namespace/NAME open
+    #[arg(long, requires = "protect", conflicts_with = "default_deny")]
+    no_default_deny: bool,
+    /// For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers
+    #[arg(long, conflicts_with_all = ["protect", "resume"])]
+    dns_proxy: bool,
     /// End a suspension by demote --suspend, and change no mode
     #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
     resume: bool,
@@ -189,8 +196,13 @@ pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
 }
 
 impl Args {
-    /// Fails if objects are given and would not be read.
+    /// Fails for objects that would not be read, and for flags that need a namespace.
     fn check_state(&self, namespace: Option<&str>) -> Result<(), CommandError> {
+        if namespace.is_none() && (self.dns_proxy || self.no_default_deny) {
+            let flag = if self.dns_proxy { "--dns-proxy" } else { "--no-default-deny" };
+            return Err(CommandError::usage(format!("{flag} is for a whole namespace"))
+                .with_hint("name it as namespace/NAME"));
+        }
         let is_given = self.state.has_files() || !self.state.other_flags().is_empty();
         let is_read =
             self.protect || self.resume || self.namespaces.is_given() || namespace.is_some();

@@ -1,24 +1,22 @@
 //! `violations`: lists connections that policies deny, or would deny.
 
 use clap::ValueEnum;
-use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Violation, ViolationReason};
 use netenf_proposals::advice;
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::{
-    Advice, Subcommand, describe_unexpected_denials, port_name, unexpected_denial_hint,
+    Advice, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
 };
 use netenf_store::Stored;
-use netenf_workflow::StoreView as _;
+use netenf_workflow::{ConnectionKey, StoreView as _};
 use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, OrTemplate, Table, escaped, pluralize, print, report, report_advice};
+use crate::output::{self, OrTemplate, escaped, pluralize, print, report, report_advice};
 use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
@@ -27,9 +25,13 @@ use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
 
+mod table;
 mod watch;
 
 /// List connections that policies deny, or would deny in protect mode
+///
+/// The table has one row and one ID for both ends of a connection. The other formats list the
+/// violation of each policy.
 ///
 /// By default these are the violations that the agent, or learn, stored in the policies. With
 /// --input-file they are found in a recording, and nothing is written. Acknowledged violations are
@@ -141,6 +143,19 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 " with it first"
             ]);
         }
+    }
+    let lacks_rule = |entry: &ListedViolation<'_>| {
+        entry.acknowledged.is_none() && entry.violation.reason == ViolationReason::NoRule
+    };
+    let is_for_people = args.output == Format::Table && !args.no_headers;
+    if is_for_people && !args.recording.is_given() && entries.iter().any(lacks_rule) {
+        report_advice(advice![
+            "hint: ",
+            Subcommand::Allow.with(["ID"]),
+            " opens both ends, and ",
+            Subcommand::Ack.with(["ID", "--reason", "TEXT"]),
+            " keeps a connection blocked"
+        ]);
     }
     if args.recording.is_given() && !entries.is_empty() {
         report(&format!("listed: {}", total(&entries)));
@@ -279,51 +294,10 @@ impl Args {
                 .collect(),
         })
     }
+}
 
-    fn table(
-        &self,
-        global: &GlobalArgs,
-        entries: &[ListedViolation<'_>],
-        denials: &[Violation],
-    ) -> Table {
-        let is_wide = self.output == Format::Wide;
-        let mut titles = vec!["ID", "LAST", "COUNT", "FROM", "TO", "PORT", "DIR", "MODE", "REASON"];
-        if global.is_all_namespaces() {
-            titles.insert(0, "NAMESPACE");
-        }
-        titles.extend(self.acknowledged.then_some("STATE"));
-        titles.extend(is_wide.then_some(["POLICY", "FIRST"]).into_iter().flatten());
-        let mut table = Table::new(&titles);
-        for entry in entries {
-            let violation = &entry.violation;
-            let mut row = row(violation, violation.action.as_str(), reason(violation.reason));
-            if global.is_all_namespaces() {
-                row.insert(0, entry.policy.object.key().namespace);
-            }
-            let state = if entry.acknowledged.is_some() { "acknowledged" } else { "active" };
-            row.extend(self.acknowledged.then(|| state.to_owned()));
-            if is_wide {
-                row.extend([
-                    output::policy_name(&entry.policy.object.key(), true),
-                    age(&entry.violation.first_seen),
-                ]);
-            }
-            table.row(row);
-        }
-        for denial in denials {
-            let policy = violation_list::deciding_policy(denial);
-            let mut row = row(denial, "not-ours", &format!("denied-by-{policy}"));
-            if global.is_all_namespaces() {
-                row.insert(0, subject_namespace(denial));
-            }
-            row.extend(self.acknowledged.then(|| "active".to_owned()));
-            if is_wide {
-                row.extend([escaped(&policy).replace(' ', "_"), age(&denial.first_seen)]);
-            }
-            table.row(row);
-        }
-        table
-    }
+fn connection_of(entry: &ListedViolation<'_>) -> ConnectionKey {
+    ConnectionKey::of_violation(&entry.policy.object, &entry.violation)
 }
 
 /// Removes acknowledged violations, and returns how many there were.
@@ -341,48 +315,12 @@ fn total(entries: &[ListedViolation<'_>]) -> String {
     format!("{violations} with {}", pluralize(connections, "connection"))
 }
 
-/// The namespace of the workload whose connections were denied.
-fn subject_namespace(denial: &Violation) -> String {
-    let (subject, peer) =
-        learned_direction(denial.direction).subject_and_peer(&denial.source, &denial.dest);
-    let namespace = subject.namespace.as_ref().or(peer.namespace.as_ref());
-    namespace.map_or_else(|| "-".to_owned(), |namespace| escaped(namespace))
-}
-
-fn row(violation: &Violation, mode: &str, reason: &str) -> Vec<String> {
-    // Cells contain no spaces, so that `cut` and `awk` can split the lines.
-    let endpoint = |peer| output::peer_with_address(peer).replace(' ', "_");
-    vec![
-        violation.id.clone(),
-        age(&violation.last_seen),
-        violation.count.to_string(),
-        endpoint(&violation.source),
-        endpoint(&violation.dest),
-        port_name(violation.dst_port, None, violation.protocol),
-        violation.direction.to_string().to_lowercase(),
-        mode.to_owned(),
-        escaped(reason).replace(' ', "_"),
-    ]
-}
-
-/// The age of a time; 1970 means that the source reported none.
-fn age(time: &Time) -> String {
-    clock::age(Some(time).filter(|time| time.0 != Timestamp::UNIX_EPOCH))
-}
-
-fn reason(reason: ViolationReason) -> &'static str {
-    match reason {
-        ViolationReason::NoRule => "no-rule",
-        ViolationReason::DeniedByPolicy => "denied-by-policy",
-        ViolationReason::Unexpected => "unexpected-denial",
-    }
-}
-
 /// The violations with the names of their policies, and the denials by policies of others.
 fn as_json(entries: &[ListedViolation<'_>], denials: &[Violation]) -> Value {
     let record = |entry: &ListedViolation<'_>| {
         let key = entry.policy.object.key();
         let mut record = json!(entry.violation);
+        record["connection"] = json!(connection_of(entry).id());
         record["policy"] = json!({"namespace": key.namespace, "name": key.name});
         if let Some(acknowledged) = entry.acknowledged {
             record["acknowledged"] = json!({

@@ -18,10 +18,12 @@ pub(crate) fn confirm(action: &str) -> Result<(), CommandError> {
         ))
         .with_hint("confirm with --yes, or preview the change with --dry-run"));
     }
-    match ask(&format!("{action}? [y/N]"))?.as_deref() {
-        Some("y" | "yes") => Ok(()),
-        _ => Err(CommandError::negative("nothing was changed")),
-    }
+    if agrees(action)? { Ok(()) } else { Err(CommandError::negative("nothing was changed")) }
+}
+
+/// Asks whether `action` should be taken. Only yes counts.
+pub(crate) fn agrees(action: &str) -> Result<bool, CommandError> {
+    Ok(matches!(ask(&format!("{action}? [y/N]"))?.as_deref(), Some("y" | "yes")))
 }
 
 /// Prints a question, and returns the answer in lower case; `None` at the end of the input.

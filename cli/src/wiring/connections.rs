@@ -75,13 +75,13 @@ impl Undecided<'_> {
         let mut lines =
             vec![format!("Connections that {verb} blocked, and that nobody has decided:")];
         for connection in self.connections.iter().take(MAX_SHOWN) {
-            lines.push(format!("  {}  {connection}: {}", connection.id, connection.evidence()));
+            lines.push(format!("  {}  {connection}: {}", connection.id(), connection.evidence()));
             let next = match self.allow_command(connection) {
                 Some(command) => format!("allow {}: {command}", connection.opening().scope()),
                 None => format!(
                     "{}: {}",
                     connection.opening().scope(),
-                    self.ack_command(&connection.id)
+                    self.ack_command(connection.id())
                 ),
             };
             lines.push(format!("    {next}"));
@@ -95,14 +95,14 @@ impl Undecided<'_> {
 
     pub(crate) fn to_json(&self) -> Vec<ConnectionJson<'_>> {
         let all = self.connections.iter().map(|connection| ConnectionJson {
-            id: &connection.id,
-            client: &connection.client,
-            server: &connection.server,
+            id: connection.id(),
+            client: connection.client(),
+            server: connection.server(),
             ports: connection.ports(),
             count: connection.count(),
             evidence: connection.evidence(),
             allow: self.allow_command(connection),
-            ack: self.ack_command(&connection.id),
+            ack: self.ack_command(connection.id()),
         });
         all.collect()
     }
@@ -131,7 +131,7 @@ impl Undecided<'_> {
                 }
             };
             if let Some(list) = chosen {
-                list.push(ConnectionRef::Id(connection.id.clone()));
+                list.push(ConnectionRef::Id(connection.id().to_owned()));
             }
         }
         Ok(answers)
@@ -139,7 +139,7 @@ impl Undecided<'_> {
 
     fn allow_command(&self, connection: &Connection) -> Option<String> {
         let flags = connection.opening().flags()?;
-        Some(self.line(Subcommand::Allow.with([&connection.id]).with(flags)))
+        Some(self.line(Subcommand::Allow.with([connection.id()]).with(flags)))
     }
 
     fn ack_command(&self, id: &str) -> String {

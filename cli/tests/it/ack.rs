@@ -51,7 +51,7 @@ fn hides_acknowledged_violations() {
     exit 0
     ----- stdout -----
     ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON    STATE
-    vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
+    cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
     ");
     let json = environment.run_ok("violations --acknowledged -o json --dir policies");
     let json: Value = serde_json::from_str(&json).unwrap();
@@ -86,7 +86,7 @@ fn counts_repeated_violations_as_acknowledged() {
     exit 0
     ----- stdout -----
     ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON    STATE
-    vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
+    cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply

@@ -34,8 +34,8 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     + allow     -> kube-system/dns      53/TCP    0x  infrastructure
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
+    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+        the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
 
@@ -56,8 +56,8 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     + allow     -> kube-system/dns      53/TCP    0x  infrastructure
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
+    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+        the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
 
@@ -73,8 +73,8 @@ fn any_allows_all_external_ipv4_and_ipv6_addresses() {
     + allow     -> kube-system/dns                                                                                                  53/TCP    0x  infrastructure
     + allow     -> kube-system/dns                                                                                                  53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                                                                                              8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
+    ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+        the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
 
@@ -96,8 +96,8 @@ fn allows_a_workload_by_its_pod_labels() {
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
     + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
-    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name --dir policies
+    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [c7e1eb683]
+        if it is needed, allow it by its name: kubectl netenf allow c7e1eb683 --name --dir policies
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1

@@ -309,14 +309,16 @@ fn sarif_has_what_code_scanning_requires_also_without_a_file() {
     }
 }
 
-#[rstest]
-fn the_suggested_commands_work(
-    #[values("-f manifests", "--cluster-state state.yaml")] objects: &str,
-) {
+#[test]
+fn workloads_that_run_are_monitored_before_they_get_policies() {
+    let report = audit(&Environment::new(), "audit --cluster-state state.yaml -n shop");
+    assert_eq!(report["namespaces"][0]["next"]["command"], "kubectl netenf install");
+}
+
+#[test]
+fn the_suggested_commands_work() {
     let environment = Environment::new();
-    for namespace in
-        audit(&environment, &format!("audit {objects}"))["namespaces"].as_array().unwrap()
-    {
+    for namespace in audit(&environment, "audit -f manifests")["namespaces"].as_array().unwrap() {
         let command = namespace["next"]["command"].as_str().unwrap();
         let policies = environment.run_ok(command.strip_prefix("kubectl netenf ").unwrap());
         let written = policies.lines().filter_map(|line| line.strip_prefix("  namespace: "));

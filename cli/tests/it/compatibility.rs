@@ -101,7 +101,17 @@ fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] 
         let old = documents(&path, &old);
         let new = documents(&path, &run.stdout);
         let found = missing_values(&old.into(), &new.into(), &["message", "hint"]);
-        changed.extend(found.into_iter().map(|change| format!("{arguments}: {change}")));
+        // The audit's next step is advice, as a hint is. Its fields must still be there.
+        let is_advice = |change: &String| {
+            [".next.command: ", ".next.reason: "].iter().any(|field| change.contains(field))
+                && !change.ends_with("is now null")
+        };
+        changed.extend(
+            found
+                .into_iter()
+                .filter(|change| !is_advice(change))
+                .map(|change| format!("{arguments}: {change}")),
+        );
         compared += 1;
     }
     assert!(compared > 20, "only {compared} outputs were compared");

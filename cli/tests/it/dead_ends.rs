@@ -34,13 +34,13 @@ fn both_ends_of_a_node_port_are_protected_by_the_commands_of_diff() {
     exit 1
     ----- stdout -----
     proposal shop/deployment-api-ingress
-    ? uncovered <- nodeport/shop/public  8080/TCP  3x  last 26h ago  NodePort  [uq3khnt]; also seen with a node as the peer, which forwards it
-        a node port hides its clients, so open the port to everyone: kubectl netenf allow uq3khnt --dir policies
+    ? uncovered <- nodeport/shop/public  8080/TCP  3x  last 26h ago  NodePort  [c67d7bfd3]; also seen with a node as the peer, which forwards it
+        a node port hides its clients, so open the port to everyone: kubectl netenf allow c67d7bfd3 --dir policies
     proposal shop/deployment-web-egress
     + allow     -> kube-system/dns       53/TCP     0x  infrastructure
     + allow     -> kube-system/dns       53/UDP     0x  infrastructure
-    ? uncovered -> nodeport/shop/public  30080/TCP  3x  last 26h ago  NodePort  [u6yytzg]
-        allow the node port and the pods behind it: kubectl netenf allow u6yytzg --dir policies
+    ? uncovered -> nodeport/shop/public  30080/TCP  3x  last 26h ago  NodePort  [c5937c344]
+        allow the node port and the pods behind it: kubectl netenf allow c5937c344 --dir policies
     ");
     for command in commands(&environment) {
         environment.run_ok(&command);

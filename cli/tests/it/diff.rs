@@ -10,13 +10,13 @@ fn shows_what_a_proposal_allows() {
     + allow     -> kube-system/dns                         53/TCP    0x  infrastructure
     + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
-    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [ujr958z]
-        if it is needed, allow it by its name: kubectl netenf allow ujr958z --name -n shop --dir policies
-    ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 -n shop --dir policies
+    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [c7e1eb683]
+        if it is needed, allow it by its name: kubectl netenf allow c7e1eb683 --name -n shop --dir policies
+    ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+        the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 -n shop --dir policies
     proposal shop/deployment-web-ingress
-    ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [u986z0k]
-        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k -n shop --dir policies
+    ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [c439ee66b]
+        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow c439ee66b -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
@@ -26,8 +26,8 @@ fn shows_what_a_proposal_allows() {
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/TCP | 0x  infrastructure |
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/UDP | 10x  last 5h ago  infrastructure |
     | shop/deployment-web-egress | + allow | shop/deployment/api | 8080/TCP | 40x  last 3h ago |
-    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8x  last 5h ago  External  [ujr958z] |
-    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1x  last 15h ago  Unanswered  [uv1v9c5] |
+    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8x  last 5h ago  External  [c7e1eb683] |
+    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1x  last 15h ago  Unanswered  [cc51c3553] |
     ");
 }
 
@@ -43,6 +43,7 @@ fn json_has_times_and_ids() {
           "lines": [
             {
               "change": "uncovered",
+              "connection": "c439ee66b",
               "count": 4,
               "declaredBy": [],
               "direction": "Ingress",
@@ -172,7 +173,7 @@ fn shows_a_changed_mode() {
     policy shop/statefulset-db-ingress
       allow     <- shop/cronjob/report  5432/TCP  4x  last 3h ago
       allow     <- shop/deployment/api  5432/TCP  40x  last 3h ago
-      accepted  <- shop/deployment/web  9999/TCP  1x  last 15h ago  Unanswered  [ugjtth2]
+      accepted  <- shop/deployment/web  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
     ~ state        monitor to protect
     ");
 }
@@ -270,7 +271,7 @@ fn shows_violations_with_their_ids() {
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
     let shown = environment.run("diff deployment/web --direction egress --dir policies").stdout;
     let lines: Vec<&str> = shown.lines().filter(|line| line.contains("violation")).collect();
-    insta::assert_snapshot!(lines.join("\n"), @"? violation -> shop/deployment/cache                   6379/TCP  3x  last 28m ago  NoRule  [vf760ecfd]");
+    insta::assert_snapshot!(lines.join("\n"), @"? violation -> shop/deployment/cache                   6379/TCP  3x  last 28m ago  NoRule  [cf3be91c9]");
     let id = lines[0].split('[').nth(1).unwrap().trim_end_matches(']');
     environment.run_ok(&format!("allow {id} --dir policies"));
 }

@@ -422,8 +422,8 @@ fn external_addresses_become_rules_when_asked() {
     + allow     -> kube-system/dns      53/TCP    0x  infrastructure
     + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
     + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [uv1v9c5]
-        the server never answered; if it should, allow the pods: kubectl netenf allow uv1v9c5 --dir policies
+    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+        the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
 

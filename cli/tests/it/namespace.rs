@@ -9,6 +9,11 @@ use serde_json::Value;
 
 use crate::environment::{Environment, NOW};
 
+mod new_workloads;
+mod reports;
+mod rows;
+mod scale;
+
 const MONITOR: &str = "promote namespace/shop --dir policies";
 const PROTECT: &str = "promote namespace/shop --protect --dir policies";
 
@@ -83,9 +88,7 @@ fn closes_both_directions_of_every_workload_after_a_decision_for_each_connection
     environment.run_ok(&format!("allow {} --dir policies", id(&environment, "443/TCP")));
     let unwanted = ["8080/TCP", "9999/TCP"].map(|ports| id(&environment, ports)).join(" ");
     environment.run_ok(&format!("ack {unwanted} --reason unwanted --dir policies"));
-    assert!(
-        environment.run_ok(PROTECT).ends_with("namespace/shop: 10 policies promoted (protect)\n")
-    );
+    assert!(environment.run_ok(PROTECT).contains("namespace/shop: 10 policies promoted (protect)"));
 
     let audit = environment
         .run_ok("audit -n shop --cluster-state state.yaml --dir policies --fail-on medium");
@@ -104,7 +107,7 @@ fn closes_both_directions_of_every_workload_after_a_decision_for_each_connection
         assert_eq!(is_allowed(&environment, from, to), expected, "{from} -> {to}");
     }
     let exported = environment.run_ok("export namespace/shop --dir policies");
-    assert_eq!(exported.matches("\nkind: NetworkPolicy").count(), 10);
+    assert_eq!(exported.matches("\nkind: NetworkPolicy").count(), 12);
     assert!(!exported.contains("Prune=false"));
 }
 
@@ -126,7 +129,7 @@ fn the_same_command_finishes_a_partial_promotion() {
         run_printed(&environment, &row["ack"]);
     }
     environment.run_ok("promote deploy/api -n shop --protect --dir policies");
-    assert!(environment.run_ok(PROTECT).ends_with("8 policies promoted (protect)\n"));
+    assert!(environment.run_ok(PROTECT).contains("8 policies promoted (protect)"));
     assert!(is_allowed(&environment, "deploy/web", "deploy/api:8080"));
 }
 
@@ -179,7 +182,7 @@ fn later_attempts_of_a_connection_that_is_blocked_on_purpose_are_acknowledged() 
     learn_calls_of_db(&environment, 9999..10_000);
     environment.run_ok("violations -n shop --exit-code --dir policies");
     let listed = environment.run_ok("violations -n shop --acknowledged --dir policies");
-    assert_eq!(listed.matches("9999/TCP").count(), 2, "{listed}");
+    assert!(listed.contains(&id) && listed.contains("both"), "{listed}");
 
     environment.run_ok(&format!("ack {id} --undo --dir policies"));
     assert_eq!(environment.run("violations -n shop --exit-code --dir policies").code, 1);
@@ -193,6 +196,8 @@ fn a_scan_is_one_row() {
     let scans: Vec<_> = rows.iter().filter(|row| row["server"] == "shop/statefulset/db").collect();
     assert_eq!(scans.len(), 1, "{rows:#?}");
     assert_eq!(scans[0]["allow"], Value::Null);
+    let listed = environment.run_ok("violations -n shop --no-headers --dir policies");
+    assert!(listed.lines().count() == 1 && listed.starts_with(scans[0]["id"].as_str().unwrap()));
     let refused =
         environment.run(&format!("allow {} --dir policies", scans[0]["id"].as_str().unwrap()));
     assert!(refused.code == 1 && refused.stderr.contains("as a scan does"), "{refused}");
@@ -212,6 +217,8 @@ fn a_scan_is_one_row() {
     "promote namespace/monitoring --dir policies first"
 )]
 #[case::partial("promote namespace/shop --protect --skip-failed", 2, "is for single policies")]
+#[case::dns_proxy("promote namespace/shop --dns-proxy", 2, "needs the agent")]
+#[case::not_a_namespace("promote deploy/web -n shop --dns-proxy", 2, "is for a whole namespace")]
 #[case::unknown_id("allow c0000000", 1, "no connection has the id")]
 #[case::mixed_ids("allow c0000000 u0000000", 2, "cannot be mixed")]
 #[case::misspelled(

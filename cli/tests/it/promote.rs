@@ -565,7 +565,7 @@ fn an_outage_by_a_protecting_policy_is_a_violation() {
     exit 0
     ----- stdout -----
     ID          LAST   COUNT   FROM                      TO                       PORT       DIR      MODE      REASON
-    v66fbb479   28h    1       shop/statefulset/worker   shop/statefulset/cache   6379/TCP   egress   protect   no-rule
+    c8a48f2fb   28h    1       shop/statefulset/worker   shop/statefulset/cache   6379/TCP   egress   protect   no-rule
     ----- stderr -----
     1 flow received: 0 learned, 0 uncovered, 0 skipped, 1 violating, 0 errors; 0 lost by the source
     listed: 1 violation with 1 connection

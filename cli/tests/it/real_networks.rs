@@ -274,12 +274,9 @@ fn a_dropped_ping_is_a_violation() {
 }
 
 #[rstest]
-#[case::earlier("2026-12-27", false)]
-#[case::later("2026-12-29", true)]
-fn a_name_replaces_its_address_unless_that_is_still_used(
-    #[case] day: &str,
-    #[case] is_listed: bool,
-) {
+#[case::earlier("2026-12-27")]
+#[case::later("2026-12-29")]
+fn a_name_replaces_its_address(#[case] day: &str) {
     let environment = Environment::with_testdata("real/cilium");
     let flows = unpack(&environment, "flows.gz");
     let calls =
@@ -300,12 +297,11 @@ fn a_name_replaces_its_address_unless_that_is_still_used(
     }
     let diff =
         assert_output(&environment, "diff edge/deploy/cdn", &["external/a.img.example.test"]);
-    assert_eq!(
-        diff.contains(&format!(
+    assert!(
+        !diff.contains(&format!(
             "external/{} ",
             first["flow"]["IP"]["destination"].as_str().unwrap()
         )),
-        is_listed,
         "{diff}"
     );
 }

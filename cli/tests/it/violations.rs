@@ -29,13 +29,15 @@ fn lists_the_violations_of_policies() {
     exit 0
     ----- stdout -----
     ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON
-    vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
+    cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
+    ----- stderr -----
+    hint: kubectl netenf allow ID -n shop --dir policies opens both ends, and kubectl netenf ack ID --reason TEXT -n shop --dir policies keeps a connection blocked
     ");
     insta::assert_snapshot!(environment.run("violations -o wide --dir policies"), @"
     exit 0
     ----- stdout -----
-    NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON    POLICY                       FIRST
-    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   shop/deployment-web-egress   30m
+    NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON    POLICY                       FIRST   CONNECTION
+    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   shop/deployment-web-egress   30m     cf3be91c9
     ");
     insta::assert_snapshot!(environment.run("violations -o name --dir policies"), @"
     exit 0
@@ -49,6 +51,7 @@ fn lists_the_violations_of_policies() {
       "items": [
         {
           "action": "monitor",
+          "connection": "cf3be91c9",
           "count": 3,
           "decidedBy": {
             "kind": "WorkloadNetworkPolicy",
@@ -129,7 +132,7 @@ fn evaluates_a_recording_without_writing() {
     exit 0
     ----- stdout -----
     NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON
-    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
+    shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply
@@ -229,13 +232,13 @@ fn table_cells_have_no_spaces() {
     one.as_object_mut().unwrap().remove("dstPort");
     policy["status"]["violationsTruncated"] = 3.into();
     environment.write(file, policy.to_string());
-    insta::assert_snapshot!(environment.run("violations --no-headers --dir policies"), @r#"
+    insta::assert_snapshot!(environment.run("violations --no-headers --dir policies"), @r"
     exit 0
     ----- stdout -----
-    shop   vf760ecfd   <unknown>   3   shop/deployment/web   external/a_b\u{7}(192.0.2.1)   TCP   egress   monitor   no-rule
+    shop   ce8790c47   <unknown>   3   shop/deployment/web   external/a_b\u{7}(192.0.2.1)   TCP   egress   monitor   no-rule
     ----- stderr -----
     warning: the list of policy shop/deployment-web-egress is full and lacks 3 older violations
-    "#);
+    ");
 }
 
 fn testdata(name: &str) -> String {
@@ -327,7 +330,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     exit 1
     ----- stdout -----
     NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON
-    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
+    shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply
@@ -340,7 +343,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     exit 1
     ----- stdout -----
     NAMESPACE   ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON
-    shop        vf760ecfd   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
+    shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply

@@ -1,5 +1,8 @@
 //! A namespace goes from learning to confirmed protect mode, together with the agent.
 
+use netenf_testkit::background::Background;
+use netenf_testkit::control_plane::Client;
+use netenf_testkit::control_plane::proxy::{Action, Proxy, Stage};
 use serde_json::{Value, json};
 
 use super::user::User;
@@ -30,9 +33,8 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     user.expect(PROTECT, 1, &format!("kubectl netenf allow {id} -n shop"));
     assert_eq!(shop.kubectl.run("get networkpolicies -o name"), "");
     user.expect(&format!("allow {id}"), 0, "may now call shop/deployment/cache on 6379/TCP");
-    user.expect(&format!("{PROTECT} --default-deny"), 1, "would stay in force when the trial ends");
     user.expect(PROTECT, 0, "and then run kubectl netenf confirm namespace/shop");
-    assert_eq!(shop.kubectl.run("get networkpolicies -o name").lines().count(), 6);
+    assert_eq!(shop.kubectl.run("get networkpolicies -o name").lines().count(), 8);
     user.run("check --from deployment/web --to deployment/cache:6379");
     user.expect("check --from deployment/db --to 203.0.113.7:443", 1, "deployment-db-egress");
 
@@ -43,15 +45,16 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     let needed = undecided(user, "shop/deployment/db", "9187/TCP");
     let unwanted = undecided(user, "shop/deployment/web", "22/TCP");
     user.expect(CONFIRM, 1, "shop/deployment/web -> shop/deployment/db 9187/TCP: blocked 1 time");
+    assert_eq!(user.column("get deployment-web-egress", "BLOCKED"), ["1"]);
     user.run(&format!("allow {needed}"));
     user.run("check --from deployment/web --to deployment/db:9187");
     user.expect(CONFIRM, 1, &unwanted);
     user.run(&format!("ack {unwanted} --reason unwanted"));
-    user.expect(CONFIRM, 0, "namespace/shop: 6 policies confirmed (protect)");
+    user.expect(CONFIRM, 0, "namespace/shop: 8 policies confirmed (protect)");
     assert!(!shop.kubectl.run("get wnp -o json").contains("revert-"));
     user.expect("check --from deployment/db --to deployment/web:22", 1, "deployment-db-egress");
 
-    user.expect("demote namespace/shop", 0, "namespace/shop: 6 policies demoted (monitor)");
+    user.expect("demote namespace/shop", 0, "namespace/shop: 8 policies demoted (monitor)");
     assert_eq!(shop.kubectl.run("get networkpolicies -o name"), "");
     assert_eq!(agent.warnings(), [""; 0]);
 }
@@ -95,6 +98,133 @@ fn the_owner_of_the_other_end_gets_a_command() {
     admin.expect(&format!("check {ends} --assume-protect"), 1, "deployment-db-ingress");
     admin.run(command.strip_suffix(" -n billing").unwrap());
     admin.run(&format!("check {ends} --assume-protect"));
+}
+
+#[test]
+fn a_new_workload_is_blocked_and_one_command_gives_it_policies() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(PROTECT);
+    user.run(CONFIRM);
+    for name in ["mailer", "other"] {
+        shop.kubectl.run(&format!("create deployment {name} --image=example.com/shop:1"));
+    }
+    // The agent must know the workload that gets the Event.
+    shop.kubectl.wait("the workload has an Event", |kubectl| {
+        feed.deny("shop/mailer > shop/db:5432");
+        kubectl.run("describe deployment/mailer").contains("ConnectionBlocked")
+    });
+    let id = user.column("violations", "ID").concat();
+    let event = format!(
+        "blocks shop/deployment/mailer -> shop/deployment/db 5432/TCP; if it is needed, run kubectl netenf allow {id} -n shop"
+    );
+    assert!(shop.kubectl.run("describe deployment/mailer").contains(&event));
+    feed.deny("shop/other > shop/web:80");
+    feed.wait(&agent);
+
+    user.expect(&format!("allow {id}"), 0, "shop/deployment/mailer now has policies of its own");
+    user.run("check --from deployment/mailer --to deployment/db:5432");
+    user.expect("check --from deployment/mailer --to 203.0.113.7:443", 1, "mailer-egress");
+    user.expect("check --from deployment/other --to deployment/db:5432", 1, "new-workloads-egress");
+
+    // The ID of a violation does not open the default-deny either.
+    let violation = user.column("violations --from deployment/other -o wide", "ID").concat();
+    user.expect(
+        &format!("allow {violation}"),
+        0,
+        "shop/deployment/other now has policies of its own",
+    );
+    user.run("check --from deployment/other --to deployment/web:80");
+    let closing = shop.kubectl.get("networkpolicy/new-workloads-egress").unwrap();
+    assert_eq!(closing["spec"]["egress"], Value::Null);
+    assert_eq!(user.run("violations"), "");
+    assert_eq!(agent.warnings(), [""; 0]);
+}
+
+#[test]
+fn confirming_waits_for_late_denials_and_for_silent_nodes() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(PROTECT);
+    let confirm = Background::start(user.command("confirm namespace/shop --wait 20s"));
+    confirm.expect("waiting 20s for late flows");
+    feed.deny("shop/web > shop/db:9187");
+    feed.wait(&agent);
+    shop.kubectl.wait("the wait is over", |_| confirm.text().contains("error: "));
+    confirm.ends(1, &["9187/TCP: blocked 1 time"]);
+    user.run(&format!("ack {} --reason unwanted", user.column("violations", "ID").concat()));
+
+    let uid = shop.kubectl.run("get deployment/web -o=jsonpath={.metadata.uid}");
+    let owner = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": uid, "controller": true});
+    shop.kubectl.apply(
+        &json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "default"}}),
+    );
+    shop.kubectl.apply(&json!({
+        "apiVersion": "v1", "kind": "Pod",
+        "metadata": {"name": "web-9", "labels": {"app": "web"}, "ownerReferences": [owner]},
+        "spec": {"nodeName": "n9", "containers": [{"name": "web", "image": "example.com/shop:1"}]},
+    }));
+    let status = json!({"state_change": "NODE_UNAVAILABLE", "node_names": ["n9"]});
+    feed.send_line(&json!({"node_status": status, "time": crate::feed::now()}));
+    shop.kubectl.wait("the node is missed", |kubectl| {
+        shop.connect("db:5432");
+        kubectl.run("get wnp -o=jsonpath={..gaps}").contains("n9")
+    });
+    user.expect(CONFIRM, 1, "its pods on the node n9, which sends no flows");
+}
+
+#[test]
+fn the_history_has_the_end_of_a_trial() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(&format!("{PROTECT} --revert-after 1s --timeout 0s"));
+    shop.kubectl.wait("the trial ends", |_| user.column("get", "STATE") == ["monitor"; 6]);
+    shop.kubectl.wait("nothing is blocked", |kubectl| kubectl.run("get netpol -o name").is_empty());
+    let reverts = || {
+        let history = user.run("history deployment-web-egress");
+        let lines = history.lines().filter(|line| line.contains("netenf-agent"));
+        lines.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect::<Vec<_>>()
+    };
+    let shown = reverts();
+    assert!(shown.len() == 1 && shown[0].contains("was_not_confirmed"), "{shown:?}");
+    user.run(PROTECT);
+    assert_eq!(reverts(), shown);
+    assert_eq!(user.column("get", "STATE"), ["protect"; 6]);
+}
+
+#[test]
+fn an_interrupted_promotion_cuts_nothing_and_the_same_command_finishes_it() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    let proxy = Proxy::start(&plane).unwrap();
+    let client = proxy.client(plane.admin()).unwrap();
+    for name in ["deployment-db-ingress", "deployment-web-ingress", "new-workloads-ingress"] {
+        proxy.decide(move |request, stage| {
+            let is_real = request.is_write() && !request.path.contains("dryRun");
+            let is_creation = request.method == "POST" && request.path.contains("networkpolicies");
+            let is_cut = request.path.contains(name) || (name.starts_with("new-") && is_creation);
+            if is_real && is_cut && stage == Stage::Request { Action::Cut } else { Action::Pass }
+        });
+        User { client: &client, ..user }.expect(PROTECT, 3, "already changed");
+        user.run("check --from deployment/web --to deployment/db:5432");
+    }
+    user.expect(PROTECT, 0, "confirm namespace/shop");
+    user.expect(CONFIRM, 0, "6 policies confirmed");
+}
+
+/// Learns that `web` calls `db`, and monitors both.
+fn monitor<'a>(shop: &Namespace<'_>, client: &'a Client) -> User<'a> {
+    for name in ["web", "db"] {
+        shop.kubectl.run(&format!("create deployment {name} --image=example.com/shop:1"));
+    }
+    shop.learn("db:5432");
+    let user = User { client, namespace: shop.name };
+    user.run("promote namespace/shop");
+    user
 }
 
 /// The ID of the one undecided connection to this server and port.

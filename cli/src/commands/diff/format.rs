@@ -1,5 +1,7 @@
 //! The output formats of compared rules.
 
+use std::collections::BTreeSet;
+
 use netenf_api::Direction;
 use netenf_store::Resource;
 use serde_json::json;
@@ -10,8 +12,17 @@ use crate::error::CommandError;
 use crate::output::{self, escaped, markdown_cell};
 
 pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
-    let mut text = String::new();
-    for (pair, lines) in compared {
+    let (mut text, mut shown) = (String::new(), BTreeSet::new());
+    for (pair, all) in compared {
+        // A connection is listed at the first of its ends.
+        let is_first = |line: &&Line| {
+            let connection = line.evidence.connection.clone();
+            connection.is_none_or(|id| shown.insert((id, line.kind == "accepted")))
+        };
+        let lines: Vec<&Line> = all.iter().filter(is_first).collect();
+        if lines.is_empty() && !all.is_empty() {
+            continue;
+        }
         text.push_str(&format!("{}\n", pair.key));
         let width = |part: fn(&Line) -> &str| {
             lines.iter().map(|line| part(line).chars().count()).max().unwrap_or(0)
@@ -35,7 +46,7 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             text.push('\n');
             text.extend(
                 line.evidence
-                    .next_step
+                    .connection_step
                     .iter()
                     .map(|step| format!("    {}\n", escaped(&step.text(crate::output::place())))),
             );
@@ -75,6 +86,7 @@ pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, Comman
             "port": line.port,
             "rule": line.rule.as_ref().map(Rule::json),
             "id": line.evidence.id,
+            "connection": line.evidence.connection,
             "reason": line.evidence.reason,
             "count": line.evidence.count,
             "lastSeen": line.evidence.last_seen,

@@ -46,6 +46,8 @@ pub(super) struct Rule {
 pub(super) struct Evidence {
     /// The id that the commands `allow` and `ack` take.
     pub(super) id: Option<String>,
+    /// The id of its connection, which they take for both ends.
+    pub(super) connection: Option<String>,
     /// Why the item has no rule, or why the rule is suggested.
     pub(super) reason: Option<String>,
     pub(super) count: Option<i64>,
@@ -58,6 +60,8 @@ pub(super) struct Evidence {
     pub(super) notes: Vec<String>,
     /// What to do about an open uncovered item.
     pub(super) next_step: Option<Advice>,
+    /// The same for both ends.
+    pub(super) connection_step: Option<Advice>,
 }
 
 // === impl Change ===
@@ -170,7 +174,7 @@ impl Evidence {
             (provenance, _) => provenance.map(|one| one.to_string()),
         });
         words.extend(self.reason.clone());
-        words.extend(self.id.as_ref().map(|id| format!("[{id}]")));
+        words.extend(self.connection.as_ref().or(self.id.as_ref()).map(|id| format!("[{id}]")));
         let facts = (!words.is_empty()).then(|| words.join("  "));
         facts.into_iter().chain(self.notes.iter().cloned()).collect::<Vec<_>>().join("; ")
     }

@@ -6,6 +6,7 @@ use netenf_api::{
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::text::{NextStep, port_name};
 use netenf_store::Resource;
+use netenf_workflow::ConnectionKey;
 
 use super::line::{Change, Evidence, Line};
 use crate::output;
@@ -21,11 +22,18 @@ pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direct
         let is_known = item.accepted || (is_in_old(item) && !(is_alone && is_unreviewed(item)));
         let mut line =
             uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered });
-        line.evidence.next_step = (!item.accepted).then(|| NextStep::of(object, item).into());
+        let connection = ConnectionKey::of_item(object, item).map(|key| key.id());
+        if !item.accepted {
+            let id = connection.clone().unwrap_or_else(|| item.id.clone());
+            let of_both_ends = UncoveredPeer { id, ..item.clone() };
+            line.evidence.next_step = Some(NextStep::of(object, item).into());
+            line.evidence.connection_step = Some(NextStep::of(object, &of_both_ends).into());
+        }
+        line.evidence.connection = connection;
         line
     });
     uncovered
-        .chain(object.violations().iter().map(violation))
+        .chain(object.violations().iter().map(|entry| violation(object, entry)))
         .chain(
             object
                 .evidence()
@@ -61,7 +69,7 @@ fn uncovered(item: &UncoveredPeer, direction: Direction, change: Change) -> Line
     }
 }
 
-fn violation(violation: &Violation) -> Line {
+fn violation(policy: &Resource, violation: &Violation) -> Line {
     Line {
         change: Change::Uncovered,
         kind: "violation",
@@ -71,6 +79,7 @@ fn violation(violation: &Violation) -> Line {
         rule: None,
         evidence: Evidence {
             id: Some(violation.id.clone()),
+            connection: Some(ConnectionKey::of_violation(policy, violation).id()),
             reason: Some(violation.reason.to_string()),
             count: Some(violation.count),
             last_seen: Some(violation.last_seen.clone()),

@@ -199,7 +199,8 @@ impl Learned<'_> {
             PeerType::from(&peer.kind) == PeerType::External && peer.names.is_empty()
         });
         let unnamed: BTreeSet<_> = unnamed.filter_map(|peer| peer.address.as_ref()).collect();
-        report_missing_names(unnamed.len(), agent.extended_support());
+        let dns_proxy = Subcommand::Promote.with(["namespace/NAME", "--dns-proxy"]);
+        report_missing_names(unnamed.len(), agent.extended_support(), advice![dns_proxy]);
         report_advice(advice!["hint: ", self.next_step(count)]);
         Ok(())
     }

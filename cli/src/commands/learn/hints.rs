@@ -9,7 +9,7 @@ use netenf_learn::{Learner, PeerType, Subjects, Workload};
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
+use netenf_proposals::text::{Advice, Subcommand};
 
 use super::{Args, SubjectsName};
 use crate::output::{self, escaped, report};
@@ -39,6 +39,7 @@ impl Args {
         report_missing_names(
             unnamed.filter_map(|peer| peer.address).collect::<BTreeSet<_>>().len(),
             learner.extended_support(),
+            advice![Subcommand::Export.with(["--dns-proxy"]), " | kubectl apply -f -"],
         );
         let (unknown_pods, missing_owners) =
             (unknown_pods(outcome, learner), index.missing_owners());
@@ -88,12 +89,14 @@ impl Args {
 }
 
 /// Says how to turn on names for `count` outside servers without one, where rules can have names.
-pub(super) fn report_missing_names(count: usize, support: Option<ExtendedSupport>) {
+/// `dns_proxy` is the command for Cilium.
+pub(super) fn report_missing_names(
+    count: usize,
+    support: Option<ExtendedSupport>,
+    dns_proxy: Advice,
+) {
     let how = match support.filter(|_| count > 0) {
-        Some(ExtendedSupport::Cilium) => {
-            let command = Subcommand::Export.with(["--dns-proxy"]);
-            advice!["Hubble reports names after ", command, " | kubectl apply -f -"]
-        }
+        Some(ExtendedSupport::Cilium) => advice!["Hubble reports names after ", dns_proxy],
         Some(ExtendedSupport::NodeAgent) => {
             let command = Subcommand::Install.with(["--set", "nodeAgent.dnsNames=true"]);
             advice!["node agents report names after ", command]

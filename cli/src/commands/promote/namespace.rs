@@ -1,9 +1,10 @@
 //! `promote namespace/NAME`: monitors or protects a namespace as a whole.
 
+use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
 use netenf_proposals::advice;
 use netenf_proposals::text::{Command, Subcommand, format_duration};
-use netenf_workflow::{Level, NamespacePlan, PromoteRequest};
+use netenf_workflow::{Level, NamespacePlan, PromoteRequest, UnnamedServers};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -45,6 +46,13 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<E
 }
 
 fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
+    if args.dns_proxy && global.cluster.is_none() {
+        return Err(CommandError::usage("--dns-proxy needs the agent, and a folder has none")
+            .with_hint(advice![
+                Subcommand::Export.with(["--dns-proxy"]),
+                " prints a policy for it"
+            ]));
+    }
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let traffic = session.expected_traffic(&args.state, global)?;
     let mut result =
@@ -52,8 +60,8 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     if args.output.is_some() {
         print_json(&mut result, args, namespace)?;
     }
-    let NamespacePlan { plan, undecided, missing_time } = result;
-    if plan.operations.is_empty() && !plan.has_errors() {
+    let NamespacePlan { plan, undecided, missing_time, unnamed_servers } = result;
+    if plan.operations.is_empty() && !plan.has_errors() && !args.dns_proxy {
         global
             .reporter
             .send([Level::Info
@@ -64,6 +72,7 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     if exit != Exit::Done || args.dry_run.mode.is_some() {
         return Ok(exit);
     }
+    offer_dns_proxy(global, args, namespace, &unnamed_servers)?;
     if !undecided.is_empty() {
         let count = pluralize(undecided.len(), "connection");
         output::report(&format!(
@@ -77,15 +86,58 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
         }
         (seconds, None) => format!("learn {} more of traffic, and then ", format_duration(seconds)),
     };
-    report_advice(advice![format!("next: {when}run "), protect_command(args, namespace)]);
+    let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+    report_advice(advice![format!("next: {when}run "), with_same_flags(args, command)]);
     Ok(exit)
+}
+
+/// Turns Cilium's DNS proxy on for these `workloads` if the user agrees, or else says how to.
+fn offer_dns_proxy(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+    workloads: &[UnnamedServers],
+) -> Result<(), CommandError> {
+    if workloads.is_empty() {
+        if args.dns_proxy {
+            output::report("note: no further workload needs the DNS proxy, or can have it");
+        }
+        return Ok(());
+    }
+    if !args.dns_proxy {
+        let names = workloads.iter().map(|unnamed| qualified_name(&unnamed.workload));
+        output::report(&output::escaped_line(&format!(
+            "outside servers of {} are known only by address; Cilium's DNS proxy shows their names, but lookups pause while Cilium restarts",
+            output::list_some(names, 5)
+        )));
+        if !can_ask(args) {
+            let command =
+                Subcommand::Promote.with([&format!("namespace/{namespace}"), "--dns-proxy"]);
+            report_advice(advice![
+                "hint: to turn it on for these only, run ",
+                with_same_flags(args, command)
+            ]);
+            return Ok(());
+        }
+        if !output::agrees("turn it on for these only")? {
+            return Ok(());
+        }
+    }
+    let session = Session::open_for_change(global, "promote", None)?;
+    let mut plan = netenf_workflow::turn_on_dns_proxy(&session, workloads);
+    if args.output.is_some() {
+        plan.results.clear();
+    }
+    session.execute_for_namespace(namespace, plan).map(drop)
+}
+
+fn can_ask(args: &Args) -> bool {
+    output::can_ask() && args.dry_run.mode.is_none() && args.output.is_none() && !args.yes
 }
 
 fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
     let (mut session, mut result) = plan_protection(global, args, namespace)?;
-    let can_ask =
-        output::can_ask() && args.dry_run.mode.is_none() && args.output.is_none() && !args.yes;
-    if can_ask && !result.undecided.is_empty() {
+    if can_ask(args) && !result.undecided.is_empty() {
         let answers = undecided(&result, args, namespace).ask()?;
         if !answers.is_empty() {
             // The answers are changes of their own, which need the lock of a folder.
@@ -137,7 +189,8 @@ fn plan_protection(
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let traffic = session.preflight_traffic(&args.state, global)?;
     let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| TRIAL));
-    let request = PromoteRequest { revert_after, ..args.request() };
+    let request =
+        PromoteRequest { revert_after, adds_default_deny: !args.no_default_deny, ..args.request() };
     let result = netenf_workflow::protect_namespace(&session, namespace, &request, &traffic)?;
     Ok((session, result))
 }
@@ -173,9 +226,8 @@ fn print_json(
 }
 
 /// The next command, with the flags of this one that it needs too.
-fn protect_command(args: &Args, namespace: &str) -> Command {
-    let (request, usual) = (args.request(), netenf_analysis::preflight::Requirements::default());
-    let mut command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+fn with_same_flags(args: &Args, mut command: Command) -> Command {
+    let usual = netenf_analysis::preflight::Requirements::default();
     for (flag, seconds, usual) in [
         ("--min-window", args.min_window, usual.min_window),
         ("--quiet-period", args.quiet_period, usual.quiet_period),
@@ -184,8 +236,7 @@ fn protect_command(args: &Args, namespace: &str) -> Command {
             command = command.with([flag, &format!("{seconds}s")]);
         }
     }
-    let files = request.cluster_state.iter().flat_map(|path| ["--cluster-state", path]);
-    command.with(files).with(&request.object_flags)
+    args.request().with_objects(command)
 }
 
 fn time_after(seconds: i64) -> String {

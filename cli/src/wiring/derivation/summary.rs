@@ -51,8 +51,8 @@ pub(crate) fn report_blocked(blocked: &BTreeSet<String>) {
     );
 }
 
-/// Says whether anything is known to be missing.
-pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>]) {
+/// Says whether anything is known to be missing, and returns whether something is or may be.
+pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> bool {
     let ports =
         derivation.gaps.iter().filter(|gap| matches!(gap.source, EdgeEnd::Unknown(_))).count();
     let of_kind = |kind| derivation.findings.iter().filter(|finding| finding.kind == kind).count();
@@ -74,12 +74,15 @@ pub(crate) fn report_missing(derivation: &Derivation<'_>, policies: &[Policy<'_>
         missing.map(|(count, noun, rest)| pluralize(*count, noun) + rest).collect();
     if !missing.is_empty() {
         report(&format!("incomplete: {}", missing.join(", ")));
+        true
     } else if derivation.findings.iter().any(|finding| finding.kind.is_grave()) {
         report("connections may be missing; check the findings above");
+        true
     } else {
         report(
             "nothing is known to be missing, but manifests do not show the defaults of programs",
         );
+        false
     }
 }
 

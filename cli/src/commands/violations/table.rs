@@ -1,0 +1,155 @@
+//! The table of violations: a row for each connection, or with `-o wide` for each of its ends.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::violation_list::{self, ListedViolation};
+use netenf_api::{Violation, ViolationReason};
+use netenf_proposals::render::learned_direction;
+use netenf_proposals::text::port_name;
+use netenf_workflow::group_by_connection;
+
+use super::{Args, Format, connection_of};
+use crate::args::GlobalArgs;
+use crate::clock;
+use crate::output::{self, Table, escaped};
+
+/// The cells of all columns, of which the flags choose some.
+struct Row {
+    namespace: String,
+    /// What the row is about; for a connection, the sum of its ends.
+    violation: Violation,
+    ports: String,
+    direction: String,
+    mode: &'static str,
+    reason: String,
+    is_acknowledged: bool,
+    policy: String,
+    connection: String,
+}
+
+impl Args {
+    pub(super) fn table(
+        &self,
+        global: &GlobalArgs,
+        entries: &[ListedViolation<'_>],
+        denials: &[Violation],
+    ) -> Table {
+        let is_wide = self.output == Format::Wide;
+        let mut titles = vec!["ID", "LAST", "COUNT", "FROM", "TO", "PORT", "DIR", "MODE", "REASON"];
+        if global.is_all_namespaces() {
+            titles.insert(0, "NAMESPACE");
+        }
+        if self.acknowledged {
+            titles.push("STATE");
+        }
+        let rows = if is_wide {
+            titles.extend(["POLICY", "FIRST", "CONNECTION"]);
+            entries.iter().map(Row::of_violation).collect()
+        } else {
+            Row::of_connections(entries)
+        };
+        let mut table = Table::new(&titles);
+        for row in rows.into_iter().chain(denials.iter().map(Row::of_denial)) {
+            let Violation { id, source, dest, count, first_seen, last_seen, .. } = row.violation;
+            let [client, server] = [&source, &dest].map(output::peer_with_address);
+            let mut cells = vec![id, age(&last_seen), count.to_string(), client, server, row.ports];
+            cells.extend([row.direction, row.mode.to_owned(), row.reason]);
+            if global.is_all_namespaces() {
+                cells.insert(0, row.namespace);
+            }
+            if self.acknowledged {
+                cells.push(if row.is_acknowledged { "acknowledged" } else { "active" }.to_owned());
+            }
+            if is_wide {
+                cells.extend([row.policy, age(&first_seen), row.connection]);
+            }
+            // Cells contain no spaces, so that `cut` and `awk` can split the lines.
+            table.row(cells.into_iter().map(|cell| cell.replace(' ', "_")).collect());
+        }
+        table
+    }
+}
+
+impl Row {
+    fn of_connections(entries: &[ListedViolation<'_>]) -> Vec<Self> {
+        let groups = group_by_connection(entries.iter().map(|entry| (connection_of(entry), entry)));
+        let rows = groups.into_iter().map(|group| {
+            let ends = || group.members.iter().map(|entry| &*entry.violation);
+            let mut row = Self::of_violation(group.members[0]);
+            // Both ends count the same attempts.
+            let mut counts = BTreeMap::<_, i64>::new();
+            for entry in &group.members {
+                let Violation { source, dest, count, .. } = &*entry.violation;
+                let key = (entry.policy.object.key(), &source.kind, &dest.kind);
+                let sum = counts.entry(key).or_default();
+                *sum = sum.saturating_add(*count);
+            }
+            row.violation.count = counts.into_values().max().unwrap_or_default();
+            // A node agent may know the address that the source hides.
+            let has_address =
+                |end: &&Violation| end.source.address.is_some() || end.dest.address.is_some();
+            if let Some(known) = ends().find(has_address) {
+                (row.violation.source, row.violation.dest) =
+                    (known.source.clone(), known.dest.clone());
+            }
+            if ends().any(|end| end.direction != row.violation.direction) {
+                "both".clone_into(&mut row.direction);
+            }
+            if group.is_scan() {
+                row.ports = format!("{}-ports", group.ports.len());
+            }
+            row.mode = ends().map(|end| end.action).max().unwrap_or_default().as_str();
+            row.is_acknowledged = group.members.iter().all(|entry| entry.acknowledged.is_some());
+            row.violation.id = group.id;
+            row
+        });
+        rows.collect()
+    }
+
+    fn of_violation(entry: &ListedViolation<'_>) -> Self {
+        let (key, violation) = (entry.policy.object.key(), &*entry.violation);
+        Self {
+            mode: violation.action.as_str(),
+            reason: reason(violation.reason).to_owned(),
+            is_acknowledged: entry.acknowledged.is_some(),
+            policy: output::policy_name(&key, true),
+            connection: connection_of(entry).id(),
+            namespace: key.namespace,
+            ..Self::of_denial(violation)
+        }
+    }
+
+    /// The row of a denial by a policy of others.
+    fn of_denial(denial: &Violation) -> Self {
+        let (subject, peer) =
+            learned_direction(denial.direction).subject_and_peer(&denial.source, &denial.dest);
+        let namespace = subject.namespace.as_ref().or(peer.namespace.as_ref());
+        let policy = escaped(&violation_list::deciding_policy(denial));
+        Self {
+            namespace: namespace.map_or_else(|| "-".to_owned(), |namespace| escaped(namespace)),
+            violation: denial.clone(),
+            ports: port_name(denial.dst_port, None, denial.protocol),
+            direction: denial.direction.to_string().to_lowercase(),
+            mode: "not-ours",
+            reason: format!("denied-by-{policy}"),
+            is_acknowledged: false,
+            policy,
+            connection: String::new(),
+        }
+    }
+}
+
+/// The age of a time; 1970 means that the source reported none.
+fn age(time: &Time) -> String {
+    clock::age(Some(time).filter(|time| time.0 != Timestamp::UNIX_EPOCH))
+}
+
+fn reason(reason: ViolationReason) -> &'static str {
+    match reason {
+        ViolationReason::NoRule => "no-rule",
+        ViolationReason::DeniedByPolicy => "denied-by-policy",
+        ViolationReason::Unexpected => "unexpected-denial",
+    }
+}

@@ -1,0 +1,80 @@
+//! The time for a namespace grows with the number of its workloads, and not faster.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::Environment;
+
+/// A namespace in which each workload calls the next one, and declares that.
+fn chain(count: usize) -> Environment {
+    let (environment, mut objects, mut flows) = (Environment::new(), Vec::new(), Vec::new());
+    let name = |number: usize| format!("app{}", number % count);
+    let endpoint = |number| {
+        let name = name(number);
+        json!({"namespace": "shop", "pod_name": format!("{name}-0"), "labels": [format!("k8s:app={name}")],
+            "workloads": [{"name": name, "kind": "Deployment"}]})
+    };
+    let address = |number: usize| format!("10.244.0.{}", number % count + 1);
+    for number in 0..count {
+        let labels = json!({"app": name(number)});
+        let metadata = json!({"namespace": "shop", "name": name(number)});
+        let env =
+            json!([{"name": "NEXT_URL", "value": format!("http://{}:8080", name(number + 1))}]);
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "env": env}]}});
+        objects.push(json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata,
+            "spec": {"selector": {"matchLabels": labels}, "template": template}}));
+        objects.push(json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata,
+            "spec": {"selector": labels, "ports": [{"port": 8080}]}}));
+        // Half of them are silent, and need a decision.
+        for day in [1, 2].into_iter().filter(|_| number % 2 == 0) {
+            flows.push(json!({"flow": {
+                "time": format!("2026-09-0{day}T10:00:00Z"), "verdict": "FORWARDED", "node_name": "n1",
+                "IP": {"source": address(number), "destination": address(number + 1)},
+                "l4": {"TCP": {"source_port": 40_000 + day, "destination_port": 8080, "flags": {"SYN": true}}},
+                "source": endpoint(number), "destination": endpoint(number + 1),
+                "Type": "L3_L4", "event_type": {"type": 4}, "is_reply": false,
+            }}));
+        }
+    }
+    let lines =
+        |values: Vec<Value>| values.iter().map(Value::to_string).collect::<Vec<_>>().join("\n");
+    environment.write("state.json", lines(objects));
+    environment.write("flows.jsonl", lines(flows));
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.json --dir policies");
+    environment
+}
+
+/// The CPU seconds for monitoring, the preflight, all decisions and protecting.
+fn seconds(count: usize) -> f64 {
+    let script = r#"
+        run() { "$0" "$@" --dir policies; }
+        run promote namespace/shop >&2 || exit
+        ids=$(run promote namespace/shop --protect -o json | sed -n 's/.*"id": "\(c[0-9a-f]*\)".*/\1/p')
+        run allow $ids >&2 || exit
+        run promote namespace/shop --protect --accept window,quiet,dns >&2 || exit
+        times"#;
+    let environment = chain(count);
+    let arguments = ["-c", script, env!("CARGO_BIN_EXE_kubectl-netenf")];
+    let mut command = environment.command_with(Path::new("/bin/sh"), &arguments);
+    let run = environment.run_command(command.env("PATH", "/usr/bin:/bin"), b"");
+    assert!(
+        run.code == 0 && run.stderr.contains(&format!("{} policies promoted (protect)", 2 * count)),
+        "{run}"
+    );
+    // The second line has the user and the system time of the children, as `0m1.5s`.
+    let times = run.stdout.lines().last().unwrap().split(' ').map(|time| {
+        let (minutes, seconds) = time.trim_end_matches('s').split_once('m').unwrap();
+        minutes.parse::<f64>().unwrap() * 60.0 + seconds.parse::<f64>().unwrap()
+    });
+    times.sum()
+}
+
+#[test]
+#[cfg(unix)]
+#[expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
+fn ten_times_the_workloads_cost_at_most_twelve_times_as_much() {
+    let (few, many) = (seconds(20), seconds(200));
+    println!("20 workloads: {few:.2} s; 200: {many:.2} s; ratio {:.1}", many / few);
+    assert!(many <= 12.0 * few, "{few} s and {many} s");
+}
