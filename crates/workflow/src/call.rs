@@ -53,6 +53,10 @@ pub(crate) struct Call {
 #[derive(Debug, Default)]
 pub(crate) struct Calls(BTreeMap<(String, String), CallsByPort>);
 
+/// The ID and the calls of each connection, sorted by ID.
+#[derive(Debug)]
+pub(crate) struct CallsById<'a>(Vec<(String, Vec<&'a Call>)>);
+
 type CallsByPort = BTreeMap<(Option<u16>, Protocol), Call>;
 
 impl Connection {
@@ -228,6 +232,15 @@ impl Call {
     }
 }
 
+impl CallsById<'_> {
+    /// The calls of each connection with this ID, which may be shortened.
+    pub(crate) fn find(&self, wanted: &str) -> Vec<Vec<Call>> {
+        let first = self.0.partition_point(|(id, _)| id.as_str() < wanted);
+        let found = self.0[first..].iter().take_while(|(id, _)| is_id_match(id, wanted));
+        found.map(|(_, calls)| calls.iter().copied().cloned().collect()).collect()
+    }
+}
+
 impl Calls {
     /// The uncovered items and violations of `objects`.
     pub(crate) fn listed<'a>(
@@ -328,17 +341,20 @@ impl Calls {
         groups.into_iter().map(Connection).collect()
     }
 
-    /// The calls of each connection with this ID, which may be shortened.
-    pub(crate) fn find(&self, id: &str) -> Vec<Vec<Call>> {
-        let mut found = Vec::new();
+    /// Computes all IDs once, so that many can be looked up.
+    pub(crate) fn by_id(&self) -> CallsById<'_> {
+        let mut connections = Vec::new();
         for ((client, server), calls) in &self.0 {
-            if is_id_match(&key::scan_id(client, server), id) {
-                found.push(calls.values().cloned().collect());
-            }
-            let matching = calls.values().filter(|call| is_id_match(&call.id(), id));
-            found.extend(matching.map(|call| vec![call.clone()]));
+            connections.push((key::scan_id(client, server), calls.values().collect()));
+            connections.extend(calls.values().map(|call| (call.id(), vec![call])));
         }
-        found
+        connections.sort_by(|(first, _), (second, _)| first.cmp(second));
+        CallsById(connections)
+    }
+
+    /// The known call with the same ends and port as `call`.
+    pub(crate) fn get(&self, call: &Call) -> Option<&Call> {
+        self.0.get(&call.names())?.get(&(call.port, call.protocol))
     }
 
     fn add_uncovered(&mut self, object: &Resource) {

@@ -17,7 +17,9 @@ use netenf_proposals::text::{Subcommand, port_name};
 use netenf_proposals::{advice, render};
 
 use crate::allow::{AllowBy, allow_entry, check_enforceable};
-use crate::call::{self, Call, Calls, ConnectionKey, Entry, Listing, Opening, workload_of};
+use crate::call::{
+    self, Call, Calls, CallsById, ConnectionKey, Entry, Listing, Opening, workload_of,
+};
 use crate::decide::record_cleared_entries;
 use crate::default_deny::is_default_deny;
 use crate::identifier;
@@ -242,13 +244,14 @@ fn find(
     let index = &traffic.index;
     let mut known = Calls::listed(store.objects().iter().map(|stored| &stored.object), index);
     known.add_known(store.objects(), traffic);
+    let by_id = known.by_id();
     let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
     for connection in connections {
         let mut calls = match connection {
-            ConnectionRef::Id(id) => find_id(store, &known, id)?,
+            ConnectionRef::Id(id) => find_id(store, &by_id, id)?,
             ConnectionRef::Ends { client, server, transport } => {
                 let call = typed_call(store, index, [client, server], *transport)?;
-                vec![known.get_or_insert(call).clone()]
+                vec![known.get(&call).cloned().unwrap_or(call)]
             }
         };
         calls.retain(|call| seen.insert(call.id()));
@@ -262,7 +265,11 @@ fn find(
     Ok(found)
 }
 
-fn find_id(store: &impl StoreView, known: &Calls, id: &str) -> Result<Vec<Call>, RequestError> {
+fn find_id(
+    store: &impl StoreView,
+    known: &CallsById<'_>,
+    id: &str,
+) -> Result<Vec<Call>, RequestError> {
     let mut found = known.find(id);
     if found.len() > 1 {
         return Err(identifier::ambiguous(id, &format!("{} connections have it", found.len())));

@@ -120,6 +120,9 @@ spec:
         - sh
         - -c
         - |
+          # In /bin, they would look for their modules in /lib.
+          cp /bin/initdb /bin/postgres /data
+          PATH=/data:$PATH
           initdb --pgdata=/data/db --auth=trust --no-sync --no-locale
           echo 'host all all all trust' >>/data/db/pg_hba.conf
           echo 'CREATE DATABASE app' | postgres --single -D /data/db postgres

@@ -74,7 +74,12 @@ fn seconds(count: usize) -> f64 {
 #[cfg(unix)]
 #[expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
 fn ten_times_the_workloads_cost_at_most_twelve_times_as_much() {
-    let (few, many) = (seconds(20), seconds(200));
+    let runs = [(); 3].map(|()| (seconds(20), seconds(200)));
+    let median = |mut times: [f64; 3]| {
+        times.sort_by(f64::total_cmp);
+        times[1]
+    };
+    let (few, many) = (median(runs.map(|run| run.0)), median(runs.map(|run| run.1)));
     println!("20 workloads: {few:.2} s; 200: {many:.2} s; ratio {:.1}", many / few);
     assert!(many <= 12.0 * few, "{few} s and {many} s");
 }

@@ -91,10 +91,7 @@ fn selected_pods(index: &Index, policy: &Policy) -> Vec<Endpoint> {
 /// No policy applies to the pods on the network of a node.
 fn is_only_for_hosts(input: &PreflightInput<'_>, policy: &Policy) -> bool {
     let namespace = Arc::from(policy.object.key().0);
-    let selected = input
-        .index
-        .workload_labels(&namespace)
-        .filter(|(_, labels)| policy.subject.pods.matches(labels));
+    let selected = input.index.workloads_matching(&namespace, &policy.subject.pods);
     let endpoints: Vec<Endpoint> =
         selected.filter_map(|(workload, _)| input.index.endpoints_of(workload)).flatten().collect();
     !endpoints.is_empty() && endpoints.iter().all(|endpoint| endpoint.as_pod().is_none())

@@ -90,7 +90,7 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
         {
             return None;
         }
-        let idle = index.workload_labels(&namespace).find(|(_, labels)| selector.matches(labels));
+        let idle = index.workloads_matching(&namespace, selector).next();
         let labels = idle.map_or(&selector.labels, |(_, labels)| labels);
         let is_cron_job = idle.is_some_and(|(workload, _)| &*workload.kind == "CronJob");
         let ending = match successor(index, policy, &namespace, labels).filter(|_| !is_cron_job) {

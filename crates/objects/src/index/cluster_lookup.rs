@@ -290,8 +290,8 @@ impl ClusterLookup for Index {
     fn selected_by(&self, namespace: &Arc<str>, selector: &Selector) -> Vec<Workload> {
         // Objects that a workload controls are part of it. Policies select no pods on the host's
         // network.
-        let selected = self.top_workloads_in(namespace).filter(|(_, entry)| {
-            !entry.host_network && !entry.labels.is_empty() && selector.matches(&entry.labels)
+        let selected = self.workloads_matching(namespace, selector).filter(|(workload, labels)| {
+            !labels.is_empty() && !self.workloads[*workload].host_network
         });
         selected.map(|(workload, _)| workload.clone()).collect()
     }

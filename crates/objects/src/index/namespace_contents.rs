@@ -4,7 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_learn::Workload;
-use netenf_policy::{Labels, Protocol};
+use netenf_policy::{Labels, Protocol, Selector};
 
 use super::Index;
 use crate::object::Kind;
@@ -16,6 +16,18 @@ impl Index {
         namespace: &Arc<str>,
     ) -> impl Iterator<Item = (&Workload, &Labels)> {
         self.top_workloads_in(namespace).map(|(workload, entry)| (workload, &entry.labels))
+    }
+
+    /// Those of [`Self::workload_labels`] that `selector` matches.
+    pub fn workloads_matching(
+        &self,
+        namespace: &Arc<str>,
+        selector: &Selector,
+    ) -> impl Iterator<Item = (&Workload, &Labels)> {
+        let workloads =
+            self.workloads_in(namespace).map(|(workload, entry)| (workload, &entry.labels));
+        // Few match, and finding the owner costs more than comparing labels.
+        workloads.filter(|(workload, labels)| selector.matches(labels) && self.is_top(workload))
     }
 
     /// The workload and the labels of each pod of a namespace that has not finished.
