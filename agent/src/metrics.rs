@@ -26,7 +26,7 @@ pub(crate) struct Metrics {
     /// `queue_depth`, `queue_parked`, `queue_retries`, `queue_refused`,
     /// `reconcile_duration_seconds`
     pub(crate) queue: queue::Metrics,
-    /// `policies`, `policy_problems`
+    /// `policies`, `policy_problems`, `violations`
     pub(crate) policies: policy_metrics::Metrics,
     /// `events`
     pub(crate) event: event::Metrics,

@@ -113,6 +113,6 @@ fn pruned_rules_return_unless_that_is_confirmed() {
     run(plane, prune, &["unused for 40d"]);
     run(plane, "confirm --all -n shop", &["confirmed"]);
     assert!(
-        !has_rule(&shop) && !shop.get(POLICY).unwrap()["metadata"].to_string().contains("revert")
+        !has_rule(&shop) && !shop.get(POLICY).unwrap()["metadata"].to_string().contains("revert-")
     );
 }

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use netenf_client::Connection;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::end_of_trial;
-use netenf_proposals::text::format_duration;
+use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_workflow::{Level, Plan};
 
 use crate::args::{DryRunArgs, GlobalArgs};
@@ -77,7 +78,13 @@ fn confirm_namespace(
 ) -> Result<Exit, CommandError> {
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
     let wait = time_to_wait(global, &session, namespace, args.wait);
-    if !plan.operations.is_empty() && args.dry_run.mode.is_none() && wait > 0 {
+    let is_written = !plan.operations.is_empty() && args.dry_run.mode.is_none();
+    if is_written && wait <= 0 && args.wait > 0 {
+        let text = "the trial ends too soon to wait for late flows";
+        let command = Subcommand::Violations.with(["--watch"]).in_namespace(namespace);
+        plan.warnings.push(Level::Warning.message(text).with_hint(advice![command, " shows them"]));
+    }
+    if is_written && wait > 0 {
         let text = format!(
             "no undecided connection was blocked so far; waiting {} for late flows",
             format_duration(wait)

@@ -174,7 +174,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             "no violations found in this recording, but no policy applied to {without_policy} of its {connections} distinct connections"
         ));
     } else if hidden > 0 {
-        let hidden = pluralize(hidden, "acknowledged violation");
+        let hidden = pluralize(hidden, "acknowledged connection");
         report(&format!("hidden: {hidden}; --acknowledged also shows these"));
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
         selection::report_empty_namespace(global, session.listing().objects.iter());
@@ -300,11 +300,10 @@ fn connection_of(entry: &ListedViolation<'_>) -> ConnectionKey {
     ConnectionKey::of_violation(&entry.policy.object, &entry.violation)
 }
 
-/// Removes acknowledged violations, and returns how many there were.
+/// Removes acknowledged violations, and returns the number of their connections.
 fn remove_acknowledged(entries: &mut Vec<ListedViolation<'_>>) -> usize {
-    let before = entries.len();
-    entries.retain(|entry| entry.acknowledged.is_none());
-    before - entries.len()
+    let removed = entries.extract_if(.., |entry| entry.acknowledged.is_some());
+    netenf_workflow::group_by_connection(removed.map(|entry| (connection_of(&entry), ()))).len()
 }
 
 /// The number of violations, and of the connections that their counts add up to.

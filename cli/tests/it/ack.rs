@@ -45,7 +45,7 @@ fn hides_acknowledged_violations() {
     insta::assert_snapshot!(environment.run("violations --exit-code --dir policies"), @"
     exit 0
     ----- stderr -----
-    hidden: 1 acknowledged violation; --acknowledged also shows these
+    hidden: 1 acknowledged connection; --acknowledged also shows these
     ");
     insta::assert_snapshot!(environment.run("violations --acknowledged -n shop --dir policies"), @"
     exit 0
@@ -80,7 +80,7 @@ fn counts_repeated_violations_as_acknowledged() {
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: 6 Reply
-    hidden: 1 acknowledged violation; --acknowledged also shows these
+    hidden: 1 acknowledged connection; --acknowledged also shows these
     ");
     insta::assert_snapshot!(environment.run(&format!("violations --acknowledged -n shop {LATER}")), @"
     exit 0

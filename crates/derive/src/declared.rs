@@ -361,12 +361,17 @@ fn connection(edge: &Edge) -> Option<DeclaredConnection> {
     let server = pattern(&edge.destination).or_else(|| missing_service(edge))?;
     // The cluster's objects have the port of the API server.
     let default_port = (server == EndpointPattern::ApiServer).then_some((Protocol::Tcp, 443));
+    let field = edge.evidence.first()?.field();
     Some(DeclaredConnection {
         client: pattern(&edge.source)?,
         server,
         transport: edge.port.map(|port| (port.protocol, port.first)).or(default_port)?,
         host: edge.host(),
-        place: edge.evidence.first()?.field(),
+        place: if edge.is_for_more_replicas() {
+            format!("{field} {}", crate::edge::IF_SCALED_UP)
+        } else {
+            field
+        },
         certainty: certainty(edge),
         is_port_guessed: edge.evidence.iter().all(|evidence| {
             evidence.rule == Rule::Address

@@ -254,7 +254,7 @@ enum Dependent {
 
 #[derive(Debug, Clone, Default, PartialEq)]
 struct WorkloadEntry {
-    /// That of its own object.
+    /// The UID of the workload's object, if that was read.
     uid: Option<Box<str>>,
     selector: Selector,
     /// The labels that the selector leaves out because they change.

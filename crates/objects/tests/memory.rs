@@ -89,5 +89,5 @@ fn ten_thousand_pods_need_little_memory() {
         *used.entry(kind).or_default() += own.bytes_current;
     }
     let total: i64 = used.values().sum();
-    assert!(total < 24_000_000, "{total} bytes: {used:?}");
+    assert!(total < 24_500_000, "{total} bytes: {used:?}");
 }

@@ -12,9 +12,6 @@ use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::Subcommand;
 use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection, workload_of};
 
-/// The most connections that are reported of one write of a policy.
-const MAX_CONNECTIONS: usize = 5;
-
 /// A connection that was blocked, and that nobody has decided.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BlockedConnection {
@@ -34,7 +31,7 @@ pub fn blocked_connections(
     let object = Resource::Policy(Arc::clone(policy));
     let key = object.key();
     let keyed = blocked.iter().map(|entry| (ConnectionKey::of_violation(&object, entry), entry));
-    let connections = group_by_connection(keyed).into_iter().take(MAX_CONNECTIONS);
+    let connections = group_by_connection(keyed).into_iter();
     let describe = |connection: ConnectionGroup<&Violation>| {
         let first = connection.members[0];
         let (purpose, command) = if connection.is_scan() || first.reason != ViolationReason::NoRule

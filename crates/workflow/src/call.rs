@@ -21,6 +21,7 @@ use netenf_proposals::text::pluralize;
 mod entry;
 mod hidden_network;
 mod key;
+mod open_port;
 mod peer;
 
 pub use entry::Opening;
@@ -47,6 +48,8 @@ pub(crate) struct Call {
     declared_in: Option<String>,
     /// The names of the peers that are known behind a hidden network.
     known_peers: BTreeSet<String>,
+    /// For a port that everyone may call, the calls of single outside clients. Its rule allows them too.
+    covered: Vec<Self>,
 }
 
 /// Calls by the names of their client and server, and by their port.
@@ -87,12 +90,13 @@ impl Connection {
 
     /// How many connections were seen.
     pub fn count(&self) -> i64 {
-        self.0.members.iter().map(Call::count).fold(0, i64::saturating_add)
+        self.calls().map(Call::count).fold(0, i64::saturating_add)
     }
 
     /// Whether a policy in protect mode has denied it.
     pub fn was_blocked(&self) -> bool {
-        self.entries().any(|entry| entry.listing == Listing::Violation(Mode::Protect))
+        let mut entries = self.calls().flat_map(|call| &call.entries);
+        entries.any(|entry| entry.listing == Listing::Violation(Mode::Protect))
     }
 
     /// Why it is known.
@@ -110,6 +114,9 @@ impl Connection {
         let is_guessed = self.0.members.iter().any(|call| !call.known_peers.is_empty());
         let seen =
             if is_guessed { format!("{seen}, but the source hides the address") } else { seen };
+        let covered = self.0.members.iter().flat_map(|call| &call.covered);
+        let clients = list_some(covered.map(|call| call.names().0), 3);
+        let seen = if clients.is_empty() { seen } else { format!("{seen}, from {clients}") };
         declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
     }
 
@@ -126,6 +133,10 @@ impl Connection {
         self.entries().any(|entry| {
             (&entry.object.namespace, &entry.object.name) == (&object.namespace, &object.name)
         })
+    }
+
+    fn calls(&self) -> impl Iterator<Item = &Call> {
+        self.0.members.iter().flat_map(|call| std::iter::once(call).chain(&call.covered))
     }
 
     fn entries(&self) -> impl Iterator<Item = &Entry> {
@@ -155,6 +166,7 @@ impl Call {
             entries: Vec::new(),
             declared_in: None,
             known_peers: BTreeSet::new(),
+            covered: Vec::new(),
         }
     }
 
@@ -334,7 +346,8 @@ impl Calls {
         let undecided = self.iter().filter(|call| {
             !call.is_blocked_on_purpose() && call.entries.iter().any(|entry| wanted(&entry.object))
         });
-        let mut groups = group_by_connection(undecided.map(|call| (call.key(), call.clone())));
+        let undecided = open_port::join_outside_clients(undecided.cloned().collect());
+        let mut groups = group_by_connection(undecided.into_iter().map(|call| (call.key(), call)));
         for group in groups.iter_mut().filter(|group| !group.is_scan()) {
             (group.client, group.server) = group.members[0].shown_names();
         }

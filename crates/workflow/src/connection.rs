@@ -7,6 +7,7 @@ use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::preflight::peer_of_pattern;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Direction;
+use netenf_learn::wording::list_some;
 use netenf_learn::{BLOCKED_NOTE, Note};
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
@@ -79,7 +80,9 @@ pub fn allow_connections<S: StoreView>(
         plan.follow_ups.push(Level::Info.message(describe(call, &opened, by)));
     }
     let deleted = std::mem::take(&mut changes.deleted);
+    let mut reversed = BTreeSet::new();
     for Changed { before, after, ids } in changes.into_ordered() {
+        reversed.extend(kept_blocked(&before).difference(&kept_blocked(&after)).cloned());
         let (key, ids) = (after.key(), summary(&ids));
         let is_new = store.find(&key).is_none();
         plan.warnings.extend(check_enforceable(store, &before, &after)?);
@@ -105,8 +108,22 @@ pub fn allow_connections<S: StoreView>(
             plan.write(store, after, Verb::Allow, record);
         }
     }
+    if !reversed.is_empty() {
+        let names = list_some(reversed.iter().map(ToString::to_string), 5);
+        let text = format!("kept blocked until now, and allowed by the new rules: {names}");
+        plan.warnings.push(Level::Warning.message(text));
+    }
     plan.operations.extend(deleted.iter().filter_map(|key| Some(store.find(key)?.delete())));
     Ok(plan)
+}
+
+/// The connections that `object` blocks on purpose.
+fn kept_blocked(object: &Resource) -> BTreeSet<ConnectionKey> {
+    let acknowledged = object.acknowledged().iter();
+    let violations =
+        acknowledged.map(|entry| ConnectionKey::of_violation(object, &entry.violation));
+    let items = object.uncovered().iter().filter(|item| item.accepted);
+    violations.chain(items.filter_map(|item| ConnectionKey::of_item(object, item))).collect()
 }
 
 /// The connections of `ids`, if all are violations of a default-deny. No single policy can allow these.
@@ -115,13 +132,16 @@ pub fn connections_of_new_workloads(
     ids: &[String],
 ) -> Option<Vec<ConnectionRef>> {
     let objects = store.objects().iter().map(|stored| &stored.object);
-    let closing: Vec<&Resource> = objects.filter(|object| is_default_deny(object)).collect();
     let connection = |id: &String| {
-        closing.iter().find_map(|policy| {
-            let mut violations = policy.listed_violations();
-            let found = violations.find(|known| is_id_match(&known.id, identifier::parse(id)))?;
-            Some(ConnectionRef::Id(ConnectionKey::of_violation(policy, found).id()))
-        })
+        let is_wanted = |known: &str| is_id_match(known, identifier::parse(id));
+        let mut matching = objects.clone().flat_map(|object| {
+            identifier::listed(object).filter(|known| is_wanted(known)).map(move |_| object)
+        });
+        // An ambiguous ID gets its error from the other way to allow.
+        let (Some(policy), None) = (matching.next(), matching.next()) else { return None };
+        let found = policy.listed_violations().find(|known| is_wanted(&known.id))?;
+        is_default_deny(policy)
+            .then(|| ConnectionRef::Id(ConnectionKey::of_violation(policy, found).id()))
     };
     ids.iter().map(connection).collect()
 }
@@ -379,5 +399,5 @@ fn describe(call: &Call, opened: &[&Entry], by: AllowBy<'_>) -> String {
 }
 
 fn summary(ids: &[String]) -> String {
-    netenf_learn::wording::list_some(ids, 5)
+    list_some(ids, 5)
 }

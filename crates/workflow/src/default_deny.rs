@@ -9,7 +9,7 @@ use std::sync::Arc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::query::qualified_name;
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::{Backend, Direction, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::label;
@@ -17,7 +17,8 @@ use netenf_learn::wording::list_some;
 use netenf_objects::{Index, translation};
 use netenf_policy::{Labels, Operator, Requirement, Selector};
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::{render, text};
+use netenf_proposals::text::{self, Subcommand};
+use netenf_proposals::{advice, render};
 
 use crate::message::Level;
 use crate::new_policy;
@@ -39,7 +40,7 @@ enum Obstacle {
     Open(String),
     #[error("it would deny recorded connections of pods that do not run now")]
     Traffic,
-    #[error("no label tells them from the pods of {0}")]
+    #[error("{0} has no label by which the default-deny could leave it out")]
     NoLabel(String),
 }
 
@@ -95,7 +96,7 @@ pub(crate) fn close_new_workloads(
 ) {
     let objects = || store.objects().iter().map(|stored| &stored.object);
     let with_policies = labels_of_workloads(objects(), namespace);
-    let mut changed = Vec::new();
+    let (mut changed, mut open_labels) = (Vec::new(), BTreeSet::new());
     for (name, direction) in POLICIES {
         let stored = store.find(&ResourceKey::policy(namespace, name));
         let mut policy = policy(store, namespace, (name, direction), None);
@@ -111,6 +112,13 @@ pub(crate) fn close_new_workloads(
                 }
             };
             let pods = without_pods(Selector::default(), &known, &known);
+            open_labels.extend(
+                excluded_labels(&pods)
+                    .filter(|(key, value)| {
+                        with_policies.iter().all(|labels| labels.value(key) != Some(value))
+                    })
+                    .map(|(key, value)| format!("{key}={value}")),
+            );
             policy = with_selector(&policy, render::selector(&pods));
             lifecycle::set_time_limit(&mut policy, revert_after);
         }
@@ -120,9 +128,68 @@ pub(crate) fn close_new_workloads(
         }
     }
     for policy in changed {
-        plan.add_result(policy.key(), "written, by which new workloads may only look names up");
+        plan.add_result(policy.key(), "written (new workloads can only use DNS)");
         plan.write(store, policy, Verb::Promote, "default-deny");
     }
+    if !open_labels.is_empty() {
+        let labels = list_some(open_labels, 10);
+        let text = format!(
+            "pods without a policy stay open, and so do new ones with their labels: {labels}"
+        );
+        plan.warnings.push(Level::Warning.message(text));
+    }
+}
+
+/// Warns that the default-deny of a namespace is in force although the user has asked for none.
+pub(crate) fn warn_if_closed(store: &impl StoreView, namespace: &str, plan: &mut Plan) {
+    let names: Vec<String> = in_force(store, namespace).map(|policy| policy.key().name).collect();
+    if !names.is_empty() {
+        let command = Subcommand::Demote.with(names).in_namespace(namespace);
+        let warning = Level::Warning.message("new workloads stay closed by an earlier promotion");
+        plan.warnings.push(warning.with_hint(advice!["open them with ", command]));
+    }
+}
+
+/// Warns of the workloads whose policies in `plan` block nothing, and that a default-deny still blocks.
+pub(crate) fn warn_of_closed_workloads(store: &impl StoreView, plan: &mut Plan) {
+    let mut closed = BTreeMap::<String, BTreeSet<String>>::new();
+    let written: BTreeSet<ResourceKey> = plan.objects().map(Resource::key).collect();
+    for policy in plan.objects().filter(|policy| policy.mode() == Some(Mode::Monitor)) {
+        let namespace = policy.key().namespace;
+        let is_closed = |labels: &Labels| {
+            in_force(store, &namespace).any(|closing| {
+                !written.contains(&closing.key())
+                    && closing.direction() == policy.direction()
+                    && selects(closing, labels)
+            })
+        };
+        if labels_of_workloads([policy], &namespace).iter().any(is_closed) {
+            closed.entry(namespace).or_default().insert(text::peer(&subject(policy)));
+        }
+    }
+    for (namespace, workloads) in closed {
+        let text =
+            format!("the default-deny for new workloads still blocks {}", list_some(workloads, 5));
+        let command = Subcommand::Promote.with([format!("namespace/{namespace}")]);
+        let hint = advice![command, " opens them while they are monitored"];
+        plan.warnings.push(Level::Warning.message(text).with_hint(hint));
+    }
+}
+
+fn in_force<'a>(store: &'a impl StoreView, namespace: &str) -> impl Iterator<Item = &'a Resource> {
+    let policies = stored(store, namespace).into_iter().map(|stored| &stored.object);
+    policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect))
+}
+
+/// The labels of the pods that `selector` leaves out.
+fn excluded_labels(selector: &Selector) -> impl Iterator<Item = (&str, &str)> {
+    selector.requirements.iter().flat_map(|requirement| {
+        let values = match &requirement.operator {
+            Operator::NotIn(values) => Some(values.iter()),
+            _ => None,
+        };
+        values.into_iter().flatten().map(|value| (&*requirement.key, &**value))
+    })
 }
 
 /// Adds the default-deny of the namespaces of `selected` to a promotion, or offers it.

@@ -22,7 +22,7 @@ use crate::connection::{open, with_decision};
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
-use crate::promote::{PromoteRequest, promote, unevaluated_violations};
+use crate::promote::{PromoteRequest, promote_selected, unevaluated_violations};
 use crate::store_view::StoreView;
 
 mod dns_proxy;
@@ -64,7 +64,7 @@ pub fn monitor_namespace<S: StoreView>(
         Plan::default()
     } else {
         let request = PromoteRequest { is_by_name: false, ..request.clone() };
-        promote(store, &proposals, &request, || store.traffic())?
+        promote_selected(store, &proposals, &request, || store.traffic())?
     };
     plan.warnings.extend(warnings);
     let mut present: Vec<Resource> = plan.objects().cloned().collect();
@@ -105,7 +105,7 @@ pub fn undecided_in_namespace(
 }
 
 /// Switches all policies of a namespace to protect mode, or none. If the request asks for a
-/// default-deny, new workloads may only look names up.
+/// default-deny, new workloads can only use DNS.
 pub fn protect_namespace<S: StoreView>(
     store: &S,
     namespace: &str,
@@ -172,7 +172,9 @@ pub fn protect_namespace<S: StoreView>(
             let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
             plan.warnings.extend(warnings);
         }
-        if request.adds_default_deny && missing.backend == Backend::Kubernetes {
+        if !request.adds_default_deny {
+            default_deny::warn_if_closed(store, namespace, &mut plan);
+        } else if missing.backend == Backend::Kubernetes {
             let limit = request.revert_after;
             default_deny::close_new_workloads(store, namespace, traffic, limit, &mut plan);
         }

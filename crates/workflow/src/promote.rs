@@ -77,6 +77,18 @@ pub fn promote<S: StoreView>(
     request: &PromoteRequest,
     read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
 ) -> Result<Plan, S::Error> {
+    let mut plan = promote_selected(store, selected, request, read_traffic)?;
+    default_deny::warn_of_closed_workloads(store, &mut plan);
+    Ok(plan)
+}
+
+/// [`promote`], for a caller that takes the workloads out of the default-deny.
+pub(crate) fn promote_selected<S: StoreView>(
+    store: &S,
+    selected: &[&Stored],
+    request: &PromoteRequest,
+    read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
+) -> Result<Plan, S::Error> {
     request.check_ids(selected)?;
     let mut plan = Plan::default();
     if selected.is_empty() {

@@ -55,6 +55,7 @@ pub fn suspend(
             advice![Command::from(Subcommand::Get).in_all_namespaces(), " lists the policies"],
         ));
     }
+    crate::default_deny::warn_of_closed_workloads(store, &mut plan);
     if !store.is_cluster() {
         plan.follow_ups.push(
             Level::Note.message("this changes only the folder; delete the exported NetworkPolicies in the cluster, or suspend there"),

@@ -69,10 +69,19 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     }
     let exit = session.execute_for_namespace(namespace, plan)?;
     let (exit, _) = session.await_agent_quietly(global, exit)?;
+    if args.dry_run.mode.is_some() && args.dns_proxy {
+        for UnnamedServers { workload, .. } in &unnamed_servers {
+            let name = qualified_name(workload);
+            output::report(&output::escaped_line(&format!("{name} would get the DNS proxy")));
+        }
+    }
     if exit != Exit::Done || args.dry_run.mode.is_some() {
         return Ok(exit);
     }
-    offer_dns_proxy(global, args, namespace, &unnamed_servers)?;
+    let exit = offer_dns_proxy(global, args, namespace, &unnamed_servers)?;
+    if exit != Exit::Done {
+        return Ok(exit);
+    }
     if !undecided.is_empty() {
         let count = pluralize(undecided.len(), "connection");
         output::report(&format!(
@@ -97,12 +106,12 @@ fn offer_dns_proxy(
     args: &Args,
     namespace: &str,
     workloads: &[UnnamedServers],
-) -> Result<(), CommandError> {
+) -> Result<Exit, CommandError> {
     if workloads.is_empty() {
         if args.dns_proxy {
             output::report("note: no further workload needs the DNS proxy, or can have it");
         }
-        return Ok(());
+        return Ok(Exit::Done);
     }
     if !args.dns_proxy {
         let names = workloads.iter().map(|unnamed| qualified_name(&unnamed.workload));
@@ -117,10 +126,10 @@ fn offer_dns_proxy(
                 "hint: to turn it on for these only, run ",
                 with_same_flags(args, command)
             ]);
-            return Ok(());
+            return Ok(Exit::Done);
         }
         if !output::agrees("turn it on for these only")? {
-            return Ok(());
+            return Ok(Exit::Done);
         }
     }
     let session = Session::open_for_change(global, "promote", None)?;
@@ -128,7 +137,7 @@ fn offer_dns_proxy(
     if args.output.is_some() {
         plan.results.clear();
     }
-    session.execute_for_namespace(namespace, plan).map(drop)
+    session.execute_for_namespace(namespace, plan)
 }
 
 fn can_ask(args: &Args) -> bool {

@@ -17,7 +17,10 @@ fn protected(flags: &str) -> Environment {
 }
 
 fn deployment(name: &str) -> Value {
-    let labels = json!({"app": name, "team": "mail"});
+    with_labels(name, &json!({"app": name, "team": "mail"}))
+}
+
+fn with_labels(name: &str, labels: &Value) -> Value {
     let template = json!({"metadata": {"labels": labels}, "spec": {"containers": []}});
     json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": "shop", "name": name},
         "spec": {"selector": {"matchLabels": labels}, "template": template}})
@@ -87,8 +90,8 @@ fn monitoring_opens_it_and_says_so() {
 }
 
 #[rstest]
-#[case::with_a_label(json!({"run": "debug"}), "2 policies written")]
-#[case::without(json!({}), "new workloads stay open, because no label tells them from the pods of shop/pod/debug")]
+#[case::with_a_label(json!({"run": "debug"}), "and so do new ones with their labels: run=debug\n")]
+#[case::without(json!({}), "new workloads stay open, because shop/pod/debug has no label")]
 fn a_pod_without_a_policy_stays_open(#[case] labels: Value, #[case] expected: &str) {
     let environment = monitored();
     let metadata = json!({"namespace": "shop", "name": "debug", "labels": labels});
@@ -100,4 +103,45 @@ fn a_pod_without_a_policy_stays_open(#[case] labels: Value, #[case] expected: &s
     let run = environment.run(PROTECT);
     assert!(run.code == 0 && run.to_string().contains(expected), "{run}");
     assert!(works(&environment, "pod/debug", "203.0.113.9:443"));
+}
+
+#[test]
+fn allowing_opens_no_workload_that_shares_a_label() {
+    let environment = protected("");
+    let names = ["mail-api", "mail-worker", "pay-api"];
+    add_objects(
+        &environment,
+        &names.map(|name| {
+            let (app, component) = name.split_once('-').unwrap();
+            with_labels(name, &json!({"app": app, "component": component}))
+        }),
+    );
+    environment.run_ok("allow --from deploy/mail-api --to sts/db:5432 -n shop --dir policies");
+    for name in names {
+        let workload = format!("deploy/{name}");
+        assert_eq!(works(&environment, &workload, "sts/db:5432"), name == "mail-api");
+        assert!(!works(&environment, &workload, "203.0.113.9:443"), "{name}");
+        assert!(
+            !works(&environment, "monitoring/sts/prometheus", &format!("{workload}:80")),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn what_leaves_it_closed_says_so_and_names_the_way_out() {
+    let environment = protected("");
+    environment.write("mailer.json", deployment("mailer").to_string());
+    environment.run_ok("derive -f mailer.json --enforcer calico --dir policies");
+    let blocked = "the default-deny for new workloads still blocks shop/deployment/mailer";
+    for command in ["promote deploy/mailer", "demote deploy/mailer --suspend"] {
+        let run = environment.run(&format!("{command} -n shop --dir policies"));
+        assert!(
+            run.stderr.contains(blocked) && run.stderr.contains("promote namespace/shop"),
+            "{run}"
+        );
+        assert!(!works(&environment, "deploy/mailer", "203.0.113.9:443"));
+    }
+    environment.run_ok(MONITOR);
+    assert!(works(&environment, "deploy/mailer", "203.0.113.9:443"));
 }

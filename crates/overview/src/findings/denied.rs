@@ -11,6 +11,8 @@ use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
     Rule, Transport,
 };
+use netenf_proposals::lifecycle::peer::is_listed_peer;
+use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
 use super::Audit;
@@ -38,6 +40,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         // Lookups have a check of their own, and violations a command.
         if !is_cluster_lookup(&link.edge)
             && link.violations.is_empty()
+            && !is_blocked_on_purpose(cluster, link)
             && !audit
                 .misnumbered
                 .iter()
@@ -75,6 +78,25 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             check_port(audit, connection, &reported);
         }
     }
+}
+
+/// Whether a person has decided at one of its ends that the connection stays blocked.
+fn is_blocked_on_purpose(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
+    let edge = &*link.edge;
+    let transport = (render::protocol(edge.protocol), Some(edge.port));
+    Direction::BOTH.into_iter().any(|direction| {
+        let (own, _) = direction.subject_and_peer(link.members[0], link.members[1]);
+        let (_, peer) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
+        let objects = own.into_iter().flat_map(|own| &cluster.members[own].resources);
+        let mut items = objects
+            .filter(|object| object.direction().map(render::learned_direction) == Some(direction))
+            .flat_map(|object| object.uncovered());
+        items.any(|item| {
+            item.accepted
+                && (item.protocol, item.port) == transport
+                && is_listed_peer(&item.peer, &render::peer(peer))
+        })
+    })
 }
 
 /// A reported connection: the position of its server, its port, and its text.

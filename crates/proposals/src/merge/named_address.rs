@@ -1,13 +1,16 @@
 //! Replaces an outside address by the name that the workload has resolved to it.
 //!
 //! The address is all that is known before a DNS proxy runs, and of a connection that is older than
-//! the agent. Beside its name it would be a second question about the same server.
+//! the agent. Beside its name it would be a second question about the same server. An address that is still
+//! called long after its name stays: a rule for the name admits it only while a lookup is recent.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{
     Mode, PeerRef, Protocol, RuleEvidence, UncoveredPeer, Violation, WorkloadNetworkPolicy,
 };
 use netenf_learn::PeerType;
 
+use super::LAST_USE_PRECISION;
 use super::declared::is_declared;
 use crate::backend::{self, extended};
 
@@ -18,6 +21,8 @@ struct NamedServer {
     peer: PeerRef,
     port: Option<u16>,
     protocol: Protocol,
+    /// When it was last called by its name, in seconds.
+    last_seen: Option<i64>,
 }
 
 /// Gives the violations of a policy the known names of their servers, and removes the entries that
@@ -28,9 +33,11 @@ pub fn replace_named_addresses(policy: &mut WorkloadNetworkPolicy) {
     named.remove_items(&mut status.uncovered);
     let before = status.violations.len();
     status.violations.retain_mut(|violation| {
-        let Violation { dest, protocol, dst_port, action, .. } = violation;
+        let Violation { dest, protocol, dst_port, action, last_seen, .. } = violation;
         // What the enforcer has dropped did not pass under any name.
-        let server = named.find(dest, *dst_port, *protocol).filter(|_| *action == Mode::Monitor);
+        let server = named
+            .find(dest, (*dst_port, *protocol), Some(last_seen))
+            .filter(|_| *action == Mode::Monitor);
         let Some(server) = server else { return true };
         dest.names.clone_from(&server.names);
         let port = backend::port(*protocol, *dst_port, None);
@@ -50,26 +57,41 @@ impl NamedServers {
     fn of(rules: &[RuleEvidence], uncovered: &[UncoveredPeer], violations: &[Violation]) -> Self {
         let rules = rules.iter().filter(|rule| !rule.refused);
         let all = rules
-            .map(|rule| (&rule.peer, rule.port, rule.protocol))
-            .chain(uncovered.iter().map(|item| (&item.peer, item.port, item.protocol)))
-            .chain(violations.iter().map(|entry| (&entry.dest, entry.dst_port, entry.protocol)));
+            .map(|rule| (&rule.peer, rule.port, rule.protocol, rule.last_seen.as_ref()))
+            .chain(
+                uncovered
+                    .iter()
+                    .map(|item| (&item.peer, item.port, item.protocol, item.last_seen.as_ref())),
+            )
+            .chain(violations.iter().map(|entry| {
+                (&entry.dest, entry.dst_port, entry.protocol, Some(&entry.last_seen))
+            }));
         let named = all.filter(|(peer, ..)| !peer.names.is_empty());
-        let server = |(peer, port, protocol): (&PeerRef, _, _)| NamedServer {
+        let servers = named.map(|(peer, port, protocol, last_seen)| NamedServer {
             peer: peer.clone(),
             port,
             protocol,
-        };
-        Self(named.map(server).collect())
+            last_seen: last_seen.map(|time| time.0.as_second()),
+        });
+        Self(servers.collect())
     }
 
-    /// The named server of a `peer` that has only an address.
-    fn find(&self, peer: &PeerRef, port: Option<u16>, protocol: Protocol) -> Option<&PeerRef> {
+    /// The named server of a `peer` that has only an address, and that was `last_seen` then.
+    fn find(
+        &self,
+        peer: &PeerRef,
+        (port, protocol): (Option<u16>, Protocol),
+        last_seen: Option<&Time>,
+    ) -> Option<&PeerRef> {
         if !peer.names.is_empty() || PeerType::from(&peer.kind) != PeerType::External {
             return None;
         }
         let address = peer.address.as_ref()?;
+        // The last use of a rule is written only from time to time.
+        let earliest = last_seen.map(|time| time.0.as_second() - LAST_USE_PRECISION);
         let has_address = |server: &&NamedServer| {
             (server.port, server.protocol) == (port, protocol)
+                && server.last_seen >= earliest
                 && server
                     .peer
                     .address
@@ -82,7 +104,11 @@ impl NamedServers {
 
     fn remove_items(&self, uncovered: &mut Vec<UncoveredPeer>) {
         uncovered.retain(|item| {
-            is_declared(item) || self.find(&item.peer, item.port, item.protocol).is_none()
+            item.accepted
+                || is_declared(item)
+                || self
+                    .find(&item.peer, (item.port, item.protocol), item.last_seen.as_ref())
+                    .is_none()
         });
     }
 }

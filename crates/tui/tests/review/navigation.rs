@@ -75,7 +75,7 @@ fn quits_only_from_the_list() {
 #[case(":c tab p tab enter", Effect::SwitchContext("prod-eu".into()))]
 #[case(":fl enter", Effect::FollowFlows)]
 #[case(":q enter", Effect::Quit)]
-#[case("3 y", Effect::Copy("k7m2q9x4".into()))]
+#[case("3 y", Effect::Copy("c01b8be4b".into()))]
 #[case("p ctrl-z", Effect::Suspend)]
 #[case("p ctrl-c", Effect::Quit)]
 fn keys_have_their_effect(#[case] keys: &str, #[case] expected: Effect) {

@@ -41,8 +41,8 @@ fn cancel_is_the_default_button(#[case] keys: &str, #[case] changes: usize) {
 #[case("p m", "promote wnpp/deployment-api-egress -n shop")]
 #[case("a /cart enter p m", "promote wnpp/deployment-cart-egress -n shop")]
 #[case("2 x", "demote wnp/deployment-web-egress -n shop")]
-#[case("3 v j A ok enter", "ack violation/k7m2q9x4 violation/k7m2side --reason=ok -n shop")]
-#[case("3 u", "allow violation/k7m2q9x4 -n shop")]
+#[case("3 v j A ok enter", "ack c01b8be4b c7e1eb683 --reason=ok -n shop")]
+#[case("3 u", "allow c01b8be4b -n shop")]
 fn runs_the_command_that_it_shows(#[case] keys: &str, #[case] command: &str) {
     let mut review = Driver::new();
     review.press(keys).checked(&[]).shows(&format!("$ kubectl netenf {command} --context staging"));

@@ -94,6 +94,12 @@ impl ConnectionKey {
     }
 }
 
+impl fmt::Display for ConnectionKey {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{} -> {} {}", self.client, self.server, self.port())
+    }
+}
+
 impl<T> ConnectionGroup<T> {
     /// Whether it has so many ports that nobody can review them.
     pub fn is_scan(&self) -> bool {

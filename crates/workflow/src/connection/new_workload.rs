@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::metadata::{REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
 use netenf_api::{Backend, Direction, PeerRef, Provenance, UncoveredReason};
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -40,8 +41,8 @@ pub(super) fn move_entries<S: StoreView>(
         changes.set(store, without_violation(closing.clone(), &entry.item.id));
         let (subject, _) = call.subject_and_peer(direction);
         let workload = workload_of(subject).ok_or_else(|| without_labels(subject))?;
-        if adopt(store, index, (subject, &workload), changes)? {
-            let text = format!("{} now has policies of its own", text::peer(subject));
+        for adopted in adopt(store, index, (subject, &workload), changes)? {
+            let text = format!("{adopted} now has policies of its own");
             plan.follow_ups.push(Level::Info.message(text));
         }
         let own = changes.get(store, &own_key(store, (subject, &workload), direction));
@@ -57,55 +58,99 @@ pub(super) fn move_entries<S: StoreView>(
     Ok(())
 }
 
-/// Lets policies of the workload take the place of each default-deny that selects it. Returns whether
-/// one did.
+/// Lets policies of the workload take the place of each default-deny that selects it. Returns the names
+/// of the workloads that have got policies.
 fn adopt<S: StoreView>(
     store: &S,
     index: &Index,
     (subject, workload): (&PeerRef, &Workload),
     changes: &mut Changes,
-) -> Result<bool, S::Error> {
+) -> Result<BTreeSet<String>, S::Error> {
+    let pods = own_pods(store, index, (subject, workload))?;
+    let labels = translation::selector(&pods).0.labels;
+    let objects = store.objects().iter().map(|stored| &stored.object);
+    let mut others = default_deny::labels_of_workloads(objects, &workload.namespace);
+    others.extend(index.workload_labels(&workload.namespace).map(|(_, labels)| labels.clone()));
+    let mut adopted = BTreeSet::new();
+    for stored in default_deny::stored(store, &workload.namespace) {
+        let closing = changes.get(store, &stored.object.key()).unwrap_or(&stored.object).clone();
+        if !default_deny::selects(&closing, &labels) {
+            continue;
+        }
+        let changed =
+            default_deny::leaving_out(&closing, &BTreeSet::from([labels.clone()]), &others);
+        take_place(store, index, (subject, workload), &closing, changes)?;
+        adopted.insert(text::peer(subject));
+        // A selector can leave pods out only by one label, which other workloads may have too.
+        for (other, labels) in index.workload_labels(&workload.namespace) {
+            let is_opened =
+                default_deny::selects(&closing, labels) && !default_deny::selects(&changed, labels);
+            if is_opened && other != workload && !index.is_host_network(other) {
+                let peer = peer_of(other);
+                take_place(store, index, (&peer, other), &closing, changes)?;
+                adopted.insert(text::peer(&peer));
+            }
+        }
+        changes.set(store, changed);
+    }
+    Ok(adopted)
+}
+
+/// Gives the workload a policy that keeps it as closed as the default-deny `closing` does, and for as long.
+fn take_place<S: StoreView>(
+    store: &S,
+    index: &Index,
+    (subject, workload): (&PeerRef, &Workload),
+    closing: &Resource,
+    changes: &mut Changes,
+) -> Result<(), S::Error> {
+    let (Some(direction), Some(mode)) = (closing.direction(), closing.mode()) else {
+        return Ok(());
+    };
+    let key = own_key(store, (subject, workload), direction);
+    let mut policy = if let Some(policy) = changes.get(store, &key) {
+        policy.clone()
+    } else {
+        let pods = own_pods(store, index, (subject, workload))?;
+        let mut policy = new_policy::for_workload(workload, Backend::Kubernetes, direction, pods);
+        let objects = store.objects().iter().map(|stored| &stored.object);
+        new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects, index));
+        policy
+    };
+    if policy.mode() < Some(mode) {
+        policy = new_policy::in_mode(policy, mode);
+        for name in [REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION] {
+            policy.set_annotation(name, closing.annotation(name).map(str::to_owned));
+        }
+    }
+    if store.find(&key.counterpart()).is_some_and(has_nothing_to_review) {
+        changes.deleted.insert(key.counterpart());
+    }
+    changes.set(store, policy);
+    Ok(())
+}
+
+/// The selector of the workload's pods, which has at least one label.
+fn own_pods<S: StoreView>(
+    store: &S,
+    index: &Index,
+    (subject, workload): (&PeerRef, &Workload),
+) -> Result<LabelSelector, S::Error> {
     let pods = match index.selector(workload) {
         Some(selector) => Some(render::selector(&selector)),
         None => peer_selector(store, subject)?,
     };
-    let labels = pods.as_ref().map(|pods| translation::selector(pods).0.labels);
-    let (pods, labels) = pods
-        .zip(labels.filter(|labels| !labels.is_empty()))
-        .ok_or_else(|| without_labels(subject))?;
-    let objects = || store.objects().iter().map(|stored| &stored.object);
-    let mut others = default_deny::labels_of_workloads(objects(), &workload.namespace);
-    others.extend(index.workload_labels(&workload.namespace).map(|(_, labels)| labels.clone()));
-    let mut is_adopted = false;
-    for stored in default_deny::stored(store, &workload.namespace) {
-        let closing = changes.get(store, &stored.object.key()).unwrap_or(&stored.object).clone();
-        let (Some(direction), Some(mode)) = (closing.direction(), closing.mode()) else { continue };
-        if !default_deny::selects(&closing, &labels) {
-            continue;
-        }
-        let key = own_key(store, (subject, workload), direction);
-        let mut policy = changes.get(store, &key).cloned().unwrap_or_else(|| {
-            let mut policy =
-                new_policy::for_workload(workload, Backend::Kubernetes, direction, pods.clone());
-            new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects(), index));
-            policy
-        });
-        // The workload stays as closed as it is, and for as long.
-        if policy.mode() < Some(mode) {
-            policy = new_policy::in_mode(policy, mode);
-            for name in [REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION] {
-                policy.set_annotation(name, closing.annotation(name).map(str::to_owned));
-            }
-        }
-        if store.find(&key.counterpart()).is_some_and(has_nothing_to_review) {
-            changes.deleted.insert(key.counterpart());
-        }
-        changes.set(store, policy);
-        let own = BTreeSet::from([labels.clone()]);
-        changes.set(store, default_deny::leaving_out(&closing, &own, &others));
-        is_adopted = true;
+    let pods = pods.filter(|pods| !translation::selector(pods).0.labels.is_empty());
+    Ok(pods.ok_or_else(|| without_labels(subject))?)
+}
+
+fn peer_of(workload: &Workload) -> PeerRef {
+    PeerRef {
+        kind: Some(workload.kind.to_string()),
+        namespace: Some(workload.namespace.to_string()),
+        name: Some(workload.name.to_string()),
+        ..PeerRef::default()
     }
-    Ok(is_adopted)
 }
 
 /// The key of the workload's policy, which may not exist yet.

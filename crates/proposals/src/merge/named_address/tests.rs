@@ -53,3 +53,21 @@ fn a_violation_gets_the_name_of_its_address_unless_it_was_dropped(
     let names: Vec<_> = status.violations.into_iter().map(|entry| entry.dest.names).collect();
     assert_eq!(names, expected);
 }
+
+#[rstest]
+#[case::called_as_long_as_its_name("lastSeen", json!("2026-09-02T10:59:00Z"), 0)]
+#[case::called_long_after_its_name("lastSeen", json!("2026-09-02T11:01:00Z"), 1)]
+#[case::decided("accepted", json!(true), 1)]
+fn an_address_stays_if_its_name_does_not_explain_it(
+    #[case] field: &str,
+    #[case] value: Value,
+    #[case] left: usize,
+) {
+    let mut address = item(&server(&[]), 443);
+    address[field] = value;
+    let named = violation(&server(&["pay.example.com"]), "monitor");
+    assert_eq!(
+        replaced(&json!({"violations": [named], "uncovered": [address]})).uncovered.len(),
+        left
+    );
+}

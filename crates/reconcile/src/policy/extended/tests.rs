@@ -166,7 +166,8 @@ fn an_isolating_companion_never_exists_alone(#[case] support: ExtendedSupport, #
 fn with_outside_server(mode: Mode, state: &str) -> WorkloadNetworkPolicy {
     let mut policy = json!(policy(mode, &[]));
     policy["metadata"]["annotations"] = json!({DNS_PROXY_ANNOTATION: "true"});
-    policy["spec"]["kubernetes"] = json!({"podSelector": {}, "policyTypes": ["Egress"]});
+    policy["spec"]["kubernetes"] =
+        json!({"podSelector": {"matchLabels": {"app": "web"}}, "policyTypes": ["Egress"]});
     let item = json!({"id": "u1", "peer": {"kind": "External", "address": "203.0.113.7"}, "port": 443,
         "protocol": "TCP", "reason": "External", "accepted": state == "blocked"});
     match state {
