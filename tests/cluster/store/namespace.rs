@@ -12,6 +12,10 @@ use crate::namespace::{Environment, Namespace};
 const PROTECT: &str =
     "promote namespace/shop --protect --min-window 0s --quiet-period 0s --accept enforcer,dns";
 
+/// Also protects the policies that were created after the last flow.
+const PROTECT_UNWATCHED: &str =
+    "promote namespace/shop --protect --quiet-period 0s --accept enforcer,dns,window";
+
 const CONFIRM: &str = "confirm namespace/shop --wait 0s";
 
 #[test]
@@ -105,7 +109,7 @@ fn a_new_workload_is_blocked_and_one_command_gives_it_policies() {
     let Environment { plane, feed, agent, .. } = Environment::start();
     let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let user = monitor(&shop, plane.admin());
-    user.run(PROTECT);
+    user.run(PROTECT_UNWATCHED);
     user.run(CONFIRM);
     for name in ["mailer", "other"] {
         shop.kubectl.run(&format!("create deployment {name} --image=example.com/shop:1"));
@@ -147,7 +151,7 @@ fn confirming_waits_for_late_denials_and_for_silent_nodes() {
     let Environment { plane, feed, agent, .. } = Environment::start();
     let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let user = monitor(&shop, plane.admin());
-    user.run(PROTECT);
+    user.run(PROTECT_UNWATCHED);
     let confirm = Background::start(user.command("confirm namespace/shop --wait 20s"));
     confirm.expect("waiting 20s for late flows");
     feed.deny("shop/web > shop/db:9187");
@@ -180,7 +184,7 @@ fn the_history_has_the_end_of_a_trial() {
     let Environment { plane, feed, agent, .. } = Environment::start();
     let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let user = monitor(&shop, plane.admin());
-    user.run(&format!("{PROTECT} --revert-after 1s --timeout 0s"));
+    user.run(&format!("{PROTECT_UNWATCHED} --revert-after 1s --timeout 0s"));
     shop.kubectl.wait("the trial ends", |_| user.column("get", "STATE") == ["monitor"; 6]);
     shop.kubectl.wait("nothing is blocked", |kubectl| kubectl.run("get netpol -o name").is_empty());
     let reverts = || {
@@ -189,8 +193,8 @@ fn the_history_has_the_end_of_a_trial() {
         lines.map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect::<Vec<_>>()
     };
     let shown = reverts();
-    assert!(shown.len() == 1 && shown[0].contains("was_not_confirmed"), "{shown:?}");
-    user.run(PROTECT);
+    assert!(shown.len() == 1 && shown[0].contains("was not confirmed"), "{shown:?}");
+    user.run(PROTECT_UNWATCHED);
     assert_eq!(reverts(), shown);
     assert_eq!(user.column("get", "STATE"), ["protect"; 6]);
 }
@@ -201,7 +205,11 @@ fn an_interrupted_promotion_cuts_nothing_and_the_same_command_finishes_it() {
     let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let user = monitor(&shop, plane.admin());
     let proxy = Proxy::start(&plane).unwrap();
-    let client = proxy.client(plane.admin()).unwrap();
+    shop.kubectl.run("create serviceaccount owner");
+    shop.kubectl.run(
+        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
+    );
+    let client = proxy.client(&plane.service_account("shop", "owner").unwrap()).unwrap();
     for name in ["deployment-db-ingress", "deployment-web-ingress", "new-workloads-ingress"] {
         proxy.decide(move |request, stage| {
             let is_real = request.is_write() && !request.path.contains("dryRun");
@@ -209,10 +217,10 @@ fn an_interrupted_promotion_cuts_nothing_and_the_same_command_finishes_it() {
             let is_cut = request.path.contains(name) || (name.starts_with("new-") && is_creation);
             if is_real && is_cut && stage == Stage::Request { Action::Cut } else { Action::Pass }
         });
-        User { client: &client, ..user }.expect(PROTECT, 3, "already changed");
+        User { client: &client, ..user }.expect(PROTECT_UNWATCHED, 3, "already changed");
         user.run("check --from deployment/web --to deployment/db:5432");
     }
-    user.expect(PROTECT, 0, "confirm namespace/shop");
+    user.expect(PROTECT_UNWATCHED, 0, "confirm namespace/shop");
     user.expect(CONFIRM, 0, "6 policies confirmed");
 }
 
