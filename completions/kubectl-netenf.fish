@@ -1789,7 +1789,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that reads its /proc'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s y -l yes -d 'Use the certificates of Goldmane or Hubble Relay without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s h -l help -d 'Print help (see more with \'--help\')'

@@ -1707,7 +1707,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
-'(--enforce)--sockets[Also learn the connections that are open already, with a pod on each node that reads its /proc]' \
+'(--enforce)--sockets[Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged]' \
 '-y[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \
