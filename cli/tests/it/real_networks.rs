@@ -274,9 +274,12 @@ fn a_dropped_ping_is_a_violation() {
 }
 
 #[rstest]
-#[case::earlier("2026-12-27")]
-#[case::later("2026-12-29")]
-fn a_name_replaces_its_address(#[case] day: &str) {
+#[case::earlier("2026-12-27", false)]
+#[case::later("2026-12-29", true)]
+fn a_name_replaces_its_address_unless_that_is_still_used(
+    #[case] day: &str,
+    #[case] is_listed: bool,
+) {
     let environment = Environment::with_testdata("real/cilium");
     let flows = unpack(&environment, "flows.gz");
     let calls =
@@ -297,11 +300,12 @@ fn a_name_replaces_its_address(#[case] day: &str) {
     }
     let diff =
         assert_output(&environment, "diff edge/deploy/cdn", &["external/a.img.example.test"]);
-    assert!(
-        !diff.contains(&format!(
+    assert_eq!(
+        diff.contains(&format!(
             "external/{} ",
             first["flow"]["IP"]["destination"].as_str().unwrap()
         )),
+        is_listed,
         "{diff}"
     );
 }

@@ -226,6 +226,15 @@ impl Call {
         render::learned_direction(direction).subject_and_peer(&self.client, &self.server)
     }
 
+    /// Removes the declared peers behind a hidden network, for a user who says what that network is.
+    pub(crate) fn remove_guessed_peers(&mut self) {
+        if hidden_network::hidden_end(self).is_some() {
+            self.entries.retain(|entry| {
+                entry.listing != Listing::Missing || hidden_network::is_hidden(&entry.item.peer)
+            });
+        }
+    }
+
     /// Whether a person has decided, at either end, that it stays blocked.
     pub(crate) fn is_blocked_on_purpose(&self) -> bool {
         self.entries.iter().any(|entry| entry.item.accepted)

@@ -65,6 +65,9 @@ pub fn allow_connections<S: StoreView>(
             return Err(RequestError::new(message, call::ADVICE_FOR_SCAN).into());
         };
         new_workload::move_entries(store, &traffic.index, call, &mut changes, &mut plan)?;
+        if matches!(by, AllowBy::Networks(_) | AllowBy::Any(_)) {
+            call.remove_guessed_peers();
+        }
         let call = &*call;
         let mut opened = Vec::new();
         for entry in call.entries.iter().filter(|entry| store.may_change(&entry.object.namespace)) {
@@ -206,6 +209,7 @@ pub(crate) fn open<S: StoreView>(
         // The rule for an earlier entry covers it.
         return Ok(());
     }
+    let is_repeated = by == AllowBy::Narrowest && matches!(entry.opening, Opening::Addresses(_));
     let by = match (by, &entry.opening) {
         (AllowBy::Narrowest, Opening::Name) => AllowBy::Name,
         (AllowBy::Narrowest, Opening::Addresses(blocks)) => AllowBy::Networks(blocks),
@@ -213,8 +217,7 @@ pub(crate) fn open<S: StoreView>(
     };
     let read_index = || Ok(Some(index).filter(|index| !index.is_empty()));
     // The entries of the known addresses have written the same rules, and given the warnings.
-    let plan =
-        if matches!(entry.opening, Opening::Addresses(_)) { &mut Plan::default() } else { plan };
+    let plan = if is_repeated { &mut Plan::default() } else { plan };
     *object = allow_entry(store, read_index, object, &entry.item.id, by, plan)?.object;
     Ok(())
 }

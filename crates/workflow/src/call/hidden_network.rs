@@ -100,7 +100,8 @@ pub(super) fn hidden_end(call: &Call) -> Option<Direction> {
     directions.find(|direction| is_hidden(call.subject_and_peer(*direction).1))
 }
 
-fn is_hidden(peer: &PeerRef) -> bool {
+/// Whether it is a network in which the source hides the addresses.
+pub(super) fn is_hidden(peer: &PeerRef) -> bool {
     PeerType::from(&peer.kind) == PeerType::Network
 }
 
