@@ -34,7 +34,7 @@ fn the_guide_shows_the_real_screens() {
     tmux.press_until("y", "egress  monitor");
     tmux.await_text("Demote: done");
     tmux.press_until("3 u", "! widens");
-    tmux.press_until("n A migration Enter", "acknowledged (deployment-web-egress) (dry run)");
+    tmux.press_until("n A migration Enter", "deployment-web-egress keeps cf3be91c9 blocked");
     tmux.press_until("y", "Acknowledge: done");
     let violations = environment.run_ok("violations --acknowledged -o json --dir policies");
     assert!(violations.contains("migration"), "{violations}");
