@@ -1,4 +1,4 @@
-//! A namespace with nginx, PostgreSQL and Redis is protected by doing only what the plugin prints.
+//! A namespace with real servers and a database is protected by doing only what the plugin prints.
 
 use std::collections::BTreeSet;
 use std::thread;

@@ -73,7 +73,6 @@ fn seconds(count: usize) -> f64 {
 #[test]
 #[cfg(unix)]
 #[ignore = "measures time, which other tests disturb; run `make test-scale`"]
-#[expect(clippy::print_stdout, reason = "--nocapture shows the figures")]
 fn ten_times_the_workloads_cost_at_most_twelve_times_as_much() {
     let runs = [(); 3].map(|()| (seconds(20), seconds(200)));
     let median = |mut times: [f64; 3]| {
