@@ -322,7 +322,7 @@ impl Calls {
             let policy = by_name.get(&(key.namespace.clone(), key.name.clone())).copied();
             policy.or_else(|| Some(&Stored::find(stored, key)?.object))
         };
-        hidden_network::join_declared(&mut calls, &peer::certain_calls(traffic), index, find);
+        hidden_network::join_declared(&mut calls, traffic, find);
         calls
     }
 
@@ -337,7 +337,7 @@ impl Calls {
             }
         }
         let find = |key: &ResourceKey| Some(&Stored::find(stored, key)?.object);
-        hidden_network::join_declared(self, &peer::certain_calls(traffic), &traffic.index, find);
+        hidden_network::join_declared(self, traffic, find);
     }
 
     /// The known call with the same ends and port, or else `call`.

@@ -3,6 +3,7 @@
 //! They leave out the workloads that exist. Otherwise one that is demoted or suspended would lose its
 //! rules, stay isolated, and be cut off.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -62,6 +63,12 @@ pub(crate) fn selects(policy: &Resource, labels: &Labels) -> bool {
     policy.selector().is_some_and(|own| translation::selector(own).0.matches(labels))
 }
 
+/// Whether one of these policies applies to the pods of `policy`, which is in the same namespace.
+pub(crate) fn selects_workload(closing: &Resource, policy: &Resource) -> bool {
+    let labels = labels_of_workloads([policy], &policy.key().namespace);
+    labels.iter().any(|labels| selects(closing, labels))
+}
+
 /// The labels by which the proposals and policies among `objects` select the workloads of a namespace.
 pub(crate) fn labels_of_workloads<'a>(
     objects: impl IntoIterator<Item = &'a Resource>,
@@ -96,6 +103,8 @@ pub(crate) fn close_new_workloads(
 ) {
     let objects = || store.objects().iter().map(|stored| &stored.object);
     let with_policies = labels_of_workloads(objects(), namespace);
+    let known = LazyCell::new(|| known_pods(traffic, namespace, with_policies.clone()));
+    let lookups = new_policy::dns_rules(objects(), &traffic.index);
     let (mut changed, mut open_labels) = (Vec::new(), BTreeSet::new());
     for (name, direction) in POLICIES {
         let stored = store.find(&ResourceKey::policy(namespace, name));
@@ -104,14 +113,14 @@ pub(crate) fn close_new_workloads(
         if stored.is_some_and(|stored| stored.object.mode() == Some(Mode::Protect)) {
             policy = leaving_out(&policy, &with_policies, &with_policies);
         } else {
-            let known = match known_pods(traffic, namespace, with_policies.clone()) {
+            let known = match &*known {
                 Ok(known) => known,
                 Err(cause) => {
                     let text = format!("new workloads stay open, because {cause}");
                     return plan.warnings.push(Level::Warning.message(text));
                 }
             };
-            let pods = without_pods(Selector::default(), &known, &known);
+            let pods = without_pods(Selector::default(), known, known);
             open_labels.extend(
                 excluded_labels(&pods)
                     .filter(|(key, value)| {
@@ -122,7 +131,7 @@ pub(crate) fn close_new_workloads(
             policy = with_selector(&policy, render::selector(&pods));
             lifecycle::set_time_limit(&mut policy, revert_after);
         }
-        new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects(), &traffic.index));
+        new_policy::allow_lookups(&mut policy, &lookups);
         if stored.is_none_or(|stored| !stored.object.has_same_spec(&policy)) {
             changed.push(policy);
         }
@@ -156,14 +165,12 @@ pub(crate) fn warn_of_closed_workloads(store: &impl StoreView, plan: &mut Plan) 
     let written: BTreeSet<ResourceKey> = plan.objects().map(Resource::key).collect();
     for policy in plan.objects().filter(|policy| policy.mode() == Some(Mode::Monitor)) {
         let namespace = policy.key().namespace;
-        let is_closed = |labels: &Labels| {
-            in_force(store, &namespace).any(|closing| {
-                !written.contains(&closing.key())
-                    && closing.direction() == policy.direction()
-                    && selects(closing, labels)
-            })
-        };
-        if labels_of_workloads([policy], &namespace).iter().any(is_closed) {
+        let is_closed = in_force(store, &namespace).any(|closing| {
+            !written.contains(&closing.key())
+                && closing.direction() == policy.direction()
+                && selects_workload(closing, policy)
+        });
+        if is_closed {
             closed.entry(namespace).or_default().insert(text::peer(&subject(policy)));
         }
     }

@@ -296,10 +296,9 @@ fn open_for_monitoring(
             continue;
         }
         let was_closed = |policy: &&&Resource| {
-            let own = default_deny::labels_of_workloads([**policy], namespace);
             closing.mode_in_force() == Some(Mode::Protect)
                 && policy.mode() == Some(Mode::Monitor)
-                && own.iter().any(|labels| default_deny::selects(closing, labels))
+                && default_deny::selects_workload(closing, policy)
         };
         opened
             .extend(policies.iter().filter(was_closed).map(|policy| text::peer(&subject(policy))));

@@ -7,12 +7,13 @@ use std::collections::BTreeSet;
 
 use ipnet::IpNet;
 use netenf_analysis::preflight::end_name;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Direction, Mode, PeerRef, Protocol};
 use netenf_learn::PeerType;
-use netenf_objects::Index;
 use netenf_proposals::lifecycle::peer::{address_blocks, violation_peer};
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 
+use super::peer::certain_calls;
 use super::{Call, Calls, Entry, Listing, Opening};
 
 /// The network under which `object` also lists the outside address `peer`.
@@ -33,11 +34,10 @@ pub(super) fn of_address<'a>(
     Some(others.find(|(other, own)| *own == transport && may_hide(other, peer))?.0)
 }
 
-/// Adds the `declared` calls to the calls with a hidden network that may stand for them.
+/// Adds the declared calls to the calls with a hidden network that may stand for them.
 pub(super) fn join_declared<'a>(
     calls: &mut Calls,
-    declared: &[Call],
-    index: &Index,
+    traffic: &RecordedTraffic,
     find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
 ) {
     // What a policy has dropped may be any other peer.
@@ -46,12 +46,17 @@ pub(super) fn join_declared<'a>(
             && call.entries.iter().all(|entry| entry.listing != Listing::Violation(Mode::Protect))
     };
     let hidden = calls.iter().filter(|call| hidden_end(call).is_some()).filter(is_open);
-    for mut call in hidden.cloned().collect::<Vec<_>>() {
+    let hidden: Vec<Call> = hidden.cloned().collect();
+    if hidden.is_empty() {
+        return;
+    }
+    let declared = certain_calls(traffic);
+    for mut call in hidden {
         let Some(direction) = hidden_end(&call) else { continue };
         let Some(object) = call.entries.first().and_then(|entry| find(&entry.object)) else {
             continue;
         };
-        for other in declared {
+        for other in &declared {
             let [(own, network), (subject, peer)] =
                 [&call, other].map(|call| call.subject_and_peer(direction));
             let is_same = (other.port, other.protocol) == (call.port, call.protocol)
@@ -67,7 +72,7 @@ pub(super) fn join_declared<'a>(
             }
             known.entries.clear();
             call.declared_in = call.declared_in.or(other.declared_in.clone());
-            call.entries.extend(Entry::unlisted(object, other, index));
+            call.entries.extend(Entry::unlisted(object, other, &traffic.index));
         }
         use_known_peers(&mut call);
         let known = calls.get_or_insert(call.clone());
