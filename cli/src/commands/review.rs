@@ -17,6 +17,7 @@ use crate::output::{self, print};
 use crate::wiring::session::Session;
 
 mod cache;
+mod connections;
 mod event_loop;
 mod external;
 mod files;

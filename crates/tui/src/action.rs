@@ -37,7 +37,7 @@ actions! {
     Range: "range", ["v"], "Start or end a range of rows";
     Edit: "edit", ["e"], "Edit the ports or the CIDR of a rule";
     Note: "note", ["n"], "Add a note to a rule";
-    Resolve: "resolve", ["u"], "Resolve an uncovered item; allow a violation";
+    Resolve: "resolve", ["u"], "Decide about a connection; take a suggestion";
     Write: "write", ["w"], "Write the decisions, after showing the diff";
     Promote: "promote", ["p"], "Promote to monitor or protect mode";
     Demote: "demote", ["x"], "Demote a policy";

@@ -2,13 +2,23 @@
 
 use std::collections::BTreeSet;
 
+use ipnet::IpNet;
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::{DemotionTarget, DenyAll, Resource, ResourceKind, Stored};
-use netenf_workflow::{self as workflow, AllowBy, ConnectionRef, Plan, PromoteRequest, StoreView};
+use netenf_proposals::lifecycle::{
+    DemotionTarget, DenyAll, Resource, ResourceKey, ResourceKind, Stored,
+};
+use netenf_proposals::text::{pluralize, shell_word};
+use netenf_workflow::{
+    self as workflow, AllowBy, ConnectionKey, ConnectionRef, Plan, PromoteRequest, StoreView,
+};
 
-use crate::line::Line;
+use crate::decision::parse_networks;
+use crate::diff::Diff;
+use crate::line::{Line, Tone};
+use crate::model::{Place, Settings};
+use crate::row::uncovered;
 use crate::write_plan::WritePlan;
 
 /// A confirmed change.
@@ -29,9 +39,11 @@ pub struct Command {
     pub results: Vec<Resource>,
     pub(crate) verb: Verb,
     /// IDs of connections. Without any, the command names the objects.
-    pub(crate) violations: Vec<String>,
+    pub(crate) connections: Vec<String>,
     /// The reason of an acknowledgement.
     pub(crate) reason: String,
+    /// How the rules for connections name their peer.
+    scope: Scope,
     /// The failed checks that the user accepts.
     accepted: Vec<CheckName>,
 }
@@ -69,6 +81,28 @@ pub(crate) enum Verb {
     Allow,
 }
 
+/// The flags of `allow` that say how a rule names its peer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Scope {
+    Narrowest,
+    Name,
+    Addresses,
+    Networks(Vec<IpNet>),
+}
+
+/// The command that makes the same change in a shell.
+pub fn command_line(settings: &Settings, arguments: &[impl AsRef<str>]) -> Line {
+    let place = match &settings.place {
+        Place::Folder(path) => ["--dir", path],
+        Place::Context(name) => ["--context", name],
+        Place::Server(url) => ["--server", url],
+    };
+    let flags = settings.flags.iter().map(String::as_str);
+    let words: Vec<String> =
+        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(shell_word).collect();
+    Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
+}
+
 impl Job {
     /// What the job does, in a few words.
     pub fn title(&self) -> &'static str {
@@ -80,15 +114,56 @@ impl Job {
 }
 
 impl Command {
-    pub(crate) fn new(verb: Verb, objects: Vec<Resource>, violations: Vec<String>) -> Self {
+    pub(crate) fn new(verb: Verb, objects: Vec<Resource>, connections: Vec<String>) -> Self {
         Self {
             objects,
             results: Vec::new(),
             verb,
-            violations,
+            connections,
             reason: String::new(),
+            scope: Scope::Narrowest,
             accepted: Vec::new(),
         }
+    }
+
+    /// The same command with another scope of its rules.
+    pub(crate) fn by(self, scope: Scope) -> Self {
+        Self { scope, ..self }
+    }
+
+    /// The same command for the CIDRs in `list`, or what is wrong with them.
+    pub(crate) fn by_networks(self, list: &str) -> Result<Self, String> {
+        Ok(self.by(Scope::Networks(parse_networks(list).map_err(|error| error.to_string())?)))
+    }
+
+    /// Whether one of its objects lists one of its connections as uncovered. The rule for another
+    /// connection may cover it by now.
+    pub fn has_uncovered_connection(&self) -> bool {
+        let mut listed = self.objects.iter().flat_map(uncovered::connections);
+        listed.any(|connection| self.connections.contains(&connection.id))
+    }
+
+    /// The rules that its dry run added to the objects that `find` returns.
+    pub fn added_rules<'a>(
+        &self,
+        find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
+    ) -> Vec<Line> {
+        let mut lines = Vec::new();
+        for after in self.results.iter().filter(|_| self.verb == Verb::Allow) {
+            let key = after.key();
+            // It is new, or in a namespace that is not shown.
+            let Some(before) = find(&key) else {
+                lines.push(Tone::Warning.line(format!("! also writes {key}")));
+                continue;
+            };
+            let added = Diff::new(Some(before), after).added;
+            if !added.is_empty() {
+                let count = pluralize(added.len(), "rule");
+                lines.push(Tone::Warning.line(format!("! widens {key} by {count}")));
+                lines.extend(added);
+            }
+        }
+        lines
     }
 
     /// Plans the change of the selected objects, with the request of [`Self::arguments`].
@@ -99,18 +174,21 @@ impl Command {
     ) -> Result<Plan, S::Error> {
         let selected: Vec<&Stored> =
             self.objects.iter().filter_map(|object| store.find(&object.key())).collect();
-        let connections: Vec<_> = self.violations.iter().cloned().map(ConnectionRef::Id).collect();
+        let connections: Vec<_> = self.connections.iter().cloned().map(ConnectionRef::Id).collect();
         match self.verb {
             Verb::Promote(mode) => {
                 workflow::promote(store, &selected, &self.promotion(mode), read_traffic)
             }
             Verb::Demote(target) => workflow::demote(store, &selected, target),
-            Verb::Allow => workflow::allow_connections(
-                store,
-                &read_traffic()?,
-                &connections,
-                AllowBy::Narrowest,
-            ),
+            Verb::Allow => {
+                let by = match &self.scope {
+                    Scope::Narrowest => AllowBy::Narrowest,
+                    Scope::Name => AllowBy::Name,
+                    Scope::Addresses => AllowBy::Addresses,
+                    Scope::Networks(networks) => AllowBy::Networks(networks),
+                };
+                workflow::allow_connections(store, &read_traffic()?, &connections, by)
+            }
             Verb::Acknowledge => {
                 let reason = Some(&*self.reason);
                 workflow::block_connections(store, &read_traffic()?, &connections, reason)
@@ -189,8 +267,16 @@ impl Command {
     /// Of uncovered items, only those that the user could see are accepted.
     fn accepted_items(&self) -> Vec<String> {
         let is_accepted = self.accepted.contains(&CheckName::Uncovered);
-        let items = self.objects.iter().flat_map(Resource::uncovered);
-        items.filter(|item| is_accepted && !item.accepted).map(|item| item.id.clone()).collect()
+        let mut ids = Vec::new();
+        for object in self.objects.iter().filter(|_| is_accepted) {
+            for item in object.uncovered().iter().filter(|item| !item.accepted) {
+                let connection = ConnectionKey::of_item(object, item);
+                ids.push(connection.map_or_else(|| item.id.clone(), |key| key.id()));
+            }
+        }
+        ids.sort();
+        ids.dedup();
+        ids
     }
 
     fn flags(&self) -> Vec<String> {
@@ -206,13 +292,19 @@ impl Command {
             Verb::Demote(Some(DemotionTarget::Monitor)) => vec!["--to=monitor".to_owned()],
             Verb::Demote(Some(DemotionTarget::Proposal)) => vec!["--to=proposal".to_owned()],
             Verb::Acknowledge => vec![format!("--reason={}", self.reason)],
-            Verb::Demote(None) | Verb::Allow => Vec::new(),
+            Verb::Demote(None) => Vec::new(),
+            Verb::Allow => match &self.scope {
+                Scope::Narrowest => Vec::new(),
+                Scope::Name => vec!["--name".to_owned()],
+                Scope::Addresses => vec!["--addresses".to_owned()],
+                Scope::Networks(all) => all.iter().map(|cidr| format!("--cidr={cidr}")).collect(),
+            },
         }
     }
 
     fn names(&self) -> Vec<String> {
-        if !self.violations.is_empty() {
-            return self.violations.clone();
+        if !self.connections.is_empty() {
+            return self.connections.clone();
         }
         let has_namespace = self.namespace().is_some();
         let name = |object: &Resource| {

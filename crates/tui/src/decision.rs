@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::{fmt, mem, slice};
 
+use ipnet::IpNet;
 use netenf_proposals::lifecycle::{
     self, AllowScope, InvalidEdit, Refusal, Resource, ResourceKey, RuleKey, Selection, Warning,
 };
@@ -14,7 +15,8 @@ const MAX_UNDO: usize = 100;
 /// The decisions for each object, oldest first.
 pub type Pending = BTreeMap<ResourceKey, Vec<Decision>>;
 
-/// What the user decided on a rule, an uncovered item or a suggestion.
+/// What the user decided on a rule or a suggestion. Decisions on the uncovered item of one object
+/// only come from the files of earlier releases.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Decision {
@@ -85,7 +87,9 @@ impl Decision {
             }
             Self::Allow(id) => return allow(id, AllowScope::narrowest(object, id)),
             Self::AllowName(id) => return allow(id, AllowScope::Name),
-            Self::AllowNetworks(id, networks) => return allow(id, parse_networks(networks)?),
+            Self::AllowNetworks(id, networks) => {
+                return allow(id, AllowScope::Networks(parse_networks(networks)?));
+            }
         };
         Ok((changed?, Vec::new()))
     }
@@ -220,9 +224,10 @@ impl Decisions {
     }
 }
 
-fn parse_networks(list: &str) -> Result<AllowScope, DecisionError> {
+/// Parses CIDRs that are separated by commas.
+pub(crate) fn parse_networks(list: &str) -> Result<Vec<IpNet>, DecisionError> {
     let parse = |text: &str| text.trim().parse().map_err(|_| DecisionError::Network(text.into()));
-    list.split(',').map(parse).collect::<Result<_, _>>().map(AllowScope::Networks)
+    list.split(',').map(parse).collect()
 }
 
 /// Replaces the advice that names flags of the command line.

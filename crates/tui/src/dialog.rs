@@ -79,8 +79,8 @@ pub(crate) enum Step {
 pub(crate) enum Question {
     Edit(ResourceKey, RuleKey),
     Note(ResourceKey, RuleKey),
-    /// The CIDRs for the uncovered item with this ID.
-    Networks(ResourceKey, String),
+    /// The CIDRs for the connection that this command allows.
+    Networks(Command),
     Reason(Command),
     /// Which of these failed checks to accept.
     Checks(Command, Vec<CheckName>),
@@ -156,7 +156,7 @@ impl Question {
         Ok(match self {
             Self::Edit(key, rule) => Step::Decide(key, vec![Decision::Edit(rule, text)]),
             Self::Note(key, rule) => Step::Decide(key, vec![Decision::Note(rule, text)]),
-            Self::Networks(key, id) => Step::Decide(key, vec![Decision::AllowNetworks(id, text)]),
+            Self::Networks(command) => Step::Check(command.by_networks(&text)?),
             Self::Reason(mut command) => {
                 command.reason = text;
                 Step::Check(command)

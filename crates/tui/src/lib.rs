@@ -9,7 +9,8 @@
 //! This crate has no clock, file, socket or thread, so drawing cannot wait for anything.
 //!
 //! A [`Decision`] on a rule is kept apart from its object, and applied again to each newer version,
-//! until the user writes it. Every other change is a [`Command`], which `netenf_workflow` plans.
+//! until the user writes it. Every other change is a [`Command`], which `netenf_workflow` plans. So
+//! is the decision about a connection, since it changes the objects at both ends.
 
 mod action;
 mod command;
@@ -32,7 +33,7 @@ mod view;
 mod write_plan;
 
 pub use action::Action;
-pub use command::{Command, Job, Outcome, Status};
+pub use command::{Command, Job, Outcome, Status, command_line};
 pub use config::Config;
 pub use decision::{Decision, Pending};
 pub use filter::{Filter, InvalidFilter};

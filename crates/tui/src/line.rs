@@ -60,6 +60,11 @@ impl Tone {
 // === impl Line ===
 
 impl Line {
+    /// What it means.
+    pub fn tone(&self) -> Tone {
+        self.tone
+    }
+
     /// The escaped text.
     pub fn text(&self) -> &str {
         &self.text

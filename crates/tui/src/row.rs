@@ -15,6 +15,7 @@ use crate::line::{Line, Tone};
 pub(crate) mod flow;
 pub(crate) mod object;
 pub(crate) mod rule;
+pub(crate) mod uncovered;
 pub(crate) mod violation;
 
 pub use flow::{Flow, Verdict};
@@ -34,7 +35,11 @@ pub(crate) enum Item {
     Rule(RuleKey),
     /// A rule of the spec without evidence of its own, by its position.
     Manual(usize),
-    Uncovered(String),
+    /// A connection without a rule, by its ID, and whether it is blocked on purpose.
+    Uncovered {
+        id: String,
+        is_denied: bool,
+    },
     Suggestion(String),
 }
 
@@ -95,8 +100,16 @@ impl Row {
         }
     }
 
-    pub(crate) fn violation(&self) -> Option<&String> {
-        if let RowId::Violation(_, id) = &self.id { Some(id) } else { None }
+    /// The ID of the connection, for a violation and for an uncovered row.
+    pub(crate) fn connection(&self) -> Option<&String> {
+        match (&self.id, self.item()) {
+            (RowId::Violation(_, id), _) | (_, Some(Item::Uncovered { id, .. })) => Some(id),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn suggestion(&self) -> Option<&String> {
+        if let Item::Suggestion(id) = self.item()? { Some(id) } else { None }
     }
 
     pub(crate) fn item(&self) -> Option<&Item> {

@@ -1,5 +1,6 @@
 //! `review --plain`: the decisions as questions and answers, without cursor movement or colours.
 
+use std::collections::BTreeSet;
 use std::ops::ControlFlow;
 
 use netenf_proposals::advice;
@@ -8,6 +9,7 @@ use netenf_store::Resource;
 use netenf_tui::plain::{Questions, is_selected};
 use netenf_tui::{Settings, WritePlan};
 
+use super::connections::Connections;
 use super::saved::SavedDecisions;
 use super::{job, store};
 use crate::args::GlobalArgs;
@@ -22,9 +24,9 @@ const HELP: &str = "  Enter        keep it as it is
   refuse       remove the rule; learning does not add it again
   edit VALUE   change the rule to other ports or to a CIDR
   note TEXT    add a note to the rule
-  allow        add a rule for an uncovered item, or take a suggested range
-  allow CIDR   add a rule for a network that contains the peer
-  deny         leave an uncovered item without a rule
+  allow        open a connection at both ends, or take a suggested range
+  allow CIDR   open it for a network that contains the peer
+  deny [TEXT]  keep a connection blocked at both ends, for this reason
   next, done   go to the next object, or to the diff
   yes, no      after the diff: write the decisions, or keep them for the next review
   discard      after the diff: forget the decisions";
@@ -52,8 +54,9 @@ pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, Comm
     report(
         "Enter keeps a rule as it is, next skips to the next object, done shows the diff, ? helps.",
     );
+    let (mut connections, mut answered) = (Connections::new(global, settings), BTreeSet::new());
     for object in &objects {
-        if review(object, &mut saved)?.is_break() {
+        if review(object, &mut saved, &mut connections, &mut answered)?.is_break() {
             break;
         }
     }
@@ -62,19 +65,27 @@ pub(super) fn run(global: &GlobalArgs, settings: &Settings) -> Result<Exit, Comm
     pending.retain(|key, _| objects.iter().any(|object| object.key() == *key));
     let plan =
         WritePlan::new(&pending, namespace, |key| Some(&session.listing().find(key)?.object));
-    confirm_and_write(global, &plan, &mut saved)
+    confirm_and_write(global, &plan, &connections, &mut saved)
 }
 
 /// Asks about the rules of one object. Breaks if the user wants no more questions.
-fn review(object: &Resource, saved: &mut SavedDecisions) -> Result<ControlFlow<()>, CommandError> {
+fn review(
+    object: &Resource,
+    saved: &mut SavedDecisions,
+    connections: &mut Connections<'_>,
+    answered: &mut BTreeSet<String>,
+) -> Result<ControlFlow<()>, CommandError> {
     let key = object.key();
-    let mut questions = Questions::new(object, saved.known.get(&key).cloned().unwrap_or_default());
+    let decisions = saved.known.get(&key).cloned().unwrap_or_default();
+    let mut questions = Questions::new(object, decisions, answered);
     report(&escaped(&format!("\n{key}")));
     while let Some((row, answers)) = questions.current(clock::now()) {
         match ask(&format!("{row}\n  {answers}?"))?.as_deref() {
             None | Some("done") => return Ok(ControlFlow::Break(())),
             Some("next") => break,
-            Some(answer) => questions.answer(answer).or_else(|error| reject(&error))?,
+            Some(answer) => questions
+                .answer(answer, |command| connections.add(command))
+                .or_else(|error| reject(&error))?,
         }
         let mut pending = saved.known.clone();
         pending.insert(key.clone(), questions.decisions().to_vec());
@@ -96,32 +107,42 @@ fn reject(reason: &str) -> Result<(), CommandError> {
 fn confirm_and_write(
     global: &GlobalArgs,
     plan: &WritePlan,
+    connections: &Connections<'_>,
     saved: &mut SavedDecisions,
 ) -> Result<Exit, CommandError> {
-    if plan.is_empty() {
+    if plan.is_empty() && connections.is_empty() {
         report("no decisions to write");
         return Ok(Exit::Done);
     }
-    report(&plan.preview().iter().map(|line| format!("\n{}", line.text())).collect::<String>());
-    let session = match ask("Write these changes? yes, no, discard")?.as_deref() {
-        Some("y" | "yes") => {
-            let session = Session::open_for_change(global, "review", None)?;
-            session.execute(global, job::plan_decisions(&session, plan)?)?;
-            Some(session)
-        }
-        Some("discard") => {
-            report("the decisions are discarded");
-            None
-        }
+    let lines = [plan.preview(), connections.preview()].concat();
+    report(&lines.iter().map(|line| format!("\n{}", line.text())).collect::<String>());
+    let is_confirmed = match ask("Write these changes? yes, no, discard")?.as_deref() {
+        Some("y" | "yes") => true,
+        Some("discard") => false,
         Some(_) | None => {
-            return Err(CommandError::negative("nothing was written")
-                .with_hint("the decisions are kept for the next review"));
+            let hint = if connections.is_empty() {
+                "the decisions are kept for the next review"
+            } else {
+                "the decisions on rules are kept for the next review; for the connections, run the commands above"
+            };
+            return Err(CommandError::negative("nothing was written").with_hint(hint));
         }
     };
+    let mut session = None;
+    if is_confirmed && !plan.is_empty() {
+        let session = session.insert(Session::open_for_change(global, "review", None)?);
+        session.execute(global, job::plan_decisions(session, plan)?)?;
+    }
     let mut pending = saved.known.clone();
     pending.retain(|key, _| plan.keys().all(|written| written != *key));
     saved.save(pending)?;
-    session.map_or(Ok(Exit::Done), |session| session.await_agent(global, Exit::Done))
+    if !is_confirmed {
+        report("the decisions are discarded");
+        return Ok(Exit::Done);
+    }
+    let exit = session.map_or(Ok(Exit::Done), |session| session.await_agent(global, Exit::Done))?;
+    connections.write()?;
+    Ok(exit)
 }
 
 /// The answer; `None` at the end of the input. After the help it asks again.

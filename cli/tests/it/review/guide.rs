@@ -18,9 +18,14 @@ fn the_guide_shows_the_real_screens() {
         tmux.await_text(footer)
     };
     review(&tmux, &format!("env -C '{}'", environment.path(".").display()));
-    let rules = screenshot("G k k Enter G u d k u a", "Writing changes", "2 pending");
-    let write = screenshot("w", "Write (y)", "up/down scroll");
-    tmux.press_until("y", "Write decisions: done");
+    tmux.press_until("G k k Enter G u d typo Enter", "Confirm");
+    tmux.press_until("y", "Acknowledge: done");
+    tmux.await_text("denied");
+    let allow = screenshot("k u a", "Confirm", "up/down scroll");
+    tmux.press_until("y", "Allow: done");
+    tmux.await_text("+ to external/api.example.com");
+    let rules = screenshot("g j Space", "Writing changes", "1 pending");
+    tmux.press_until("Space", "Promoting allows");
     tmux.press_until("p m", "Confirm");
     tmux.press_until("y", "Promote to monitor: done");
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
@@ -38,7 +43,7 @@ fn the_guide_shows_the_real_screens() {
     tmux.press_until("y", "Acknowledge: done");
     let violations = environment.run_ok("violations --acknowledged -o json --dir policies");
     assert!(violations.contains("migration"), "{violations}");
-    check_page(&[rules, write, preflight, keys()]);
+    check_page(&[rules, allow, preflight, keys()]);
 }
 
 fn keys() -> String {

@@ -5,7 +5,7 @@ use netenf_proposals::label_selector;
 use netenf_proposals::lifecycle::{Resource, State};
 use netenf_proposals::text::workload;
 
-use super::{Cell, Columns, Row, RowId, direction_name, peer_name, port_range};
+use super::{Cell, Columns, Row, RowId, direction_name, peer_name, port_range, uncovered};
 use crate::filter::Fields;
 use crate::line::Tone;
 
@@ -23,7 +23,7 @@ pub(crate) fn row(object: &Resource, namespace: Option<&str>, new_rules: usize) 
         Cell::text(if namespace.is_some() { name } else { format!("{}/{name}", key.namespace) }),
         Cell::text(fields.direction),
         Cell::text(fields.state),
-        Cell::count(object.uncovered().iter().filter(|item| !item.accepted).count()),
+        Cell::count(uncovered::count_undecided(object)),
         Cell::Increase(new_rules),
         Cell::count(object.evidence().iter().filter(|rule| !rule.refused).count()),
         Cell::Age(object.learned_period().0.map(|time| time.0)),
@@ -34,8 +34,8 @@ pub(crate) fn row(object: &Resource, namespace: Option<&str>, new_rules: usize) 
 
 fn fields(object: &Resource) -> Fields {
     let rules = object.evidence().iter().map(|it| (&it.peer, port_range(it.port, it.end_port)));
-    let uncovered = object.uncovered().iter().map(|it| (&it.peer, port_range(it.port, None)));
-    let all = rules.chain(uncovered);
+    let items = object.uncovered().iter().map(|it| (&it.peer, port_range(it.port, None)));
+    let all = rules.chain(items);
     Fields {
         direction: direction_name(object.direction()),
         state: State::of(object).as_str(),

@@ -1,17 +1,18 @@
-//! The rows of one object: its rules, uncovered items and suggestions.
+//! The rows of one object: its rules, uncovered connections and suggestions.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
-use netenf_api::{Provenance, RuleEvidence, Suggestion, UncoveredPeer};
+use netenf_api::{Provenance, RuleEvidence, Suggestion};
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{
     MatchedEvidence, Resource, RuleKey, RuleWithEvidence, rules_with_evidence,
 };
-use netenf_proposals::text::{NextStep, PeerNames, port_text};
+use netenf_proposals::text::{PeerNames, port_text};
 
 use super::{
     Cell, Columns, Item, Row, RowId, detail, direction_name, peer_name, port_name, port_range,
+    uncovered,
 };
 use crate::filter::Fields;
 use crate::line::Tone;
@@ -51,19 +52,13 @@ pub(crate) fn rows(object: &Resource, baseline: &Baseline) -> Vec<Row> {
     });
     let mut rows: Vec<Row> = learned.collect();
     rows.extend(manual_rows(&spec, &object.key().namespace));
-    rows.extend(object.uncovered().iter().map(|item| uncovered_row(object, item)));
+    rows.extend(uncovered::connections(object).iter().map(|group| uncovered::row(object, group)));
     rows.extend(object.suggestions().iter().map(suggestion_row));
     for (row, rank) in rows.iter_mut().zip(0..) {
         row.rank = rank;
         row.fields.direction = direction_name(object.direction());
     }
     rows
-}
-
-/// The next step for the row, if it is an uncovered item of `object`.
-pub(crate) fn next_step(object: &Resource, row: &Row) -> Option<NextStep> {
-    let Item::Uncovered(id) = row.item()? else { return None };
-    Some(NextStep::of(object, object.uncovered().iter().find(|item| item.id == *id)?))
 }
 
 // === impl Baseline ===
@@ -146,24 +141,6 @@ fn is_exactly(entry: &RuleEvidence, peer: &str, port: &str) -> bool {
             || address_blocks(&entry.peer).iter().any(|block| block.to_string() == peer))
 }
 
-fn uncovered_row(object: &Resource, item: &UncoveredPeer) -> Row {
-    let (state, tone) =
-        if item.accepted { ("denied", Tone::Faint) } else { ("uncovered", Tone::Warning) };
-    let cells = [
-        Cell::text(port_name(item.port, None, item.protocol)),
-        Cell::Count(item.count),
-        Cell::Age(item.last_seen.as_ref().map(|time| time.0)),
-        Cell::text(item.reason.as_str()),
-    ];
-    let mut row = row(Item::Uncovered(item.id.clone()), state, tone, peer_name(&item.peer), cells);
-    row.fields.ports.extend(port_range(item.port, None));
-    row.details.push(detail("ID", &item.id));
-    row.details.extend(address_blocks(&item.peer).iter().map(|it| detail("ADDRESS", it)));
-    row.details.extend(item.notes.iter().map(|note| detail("NOTE", note)));
-    row.details.extend((!item.accepted).then(|| detail("NEXT", NextStep::of(object, item))));
-    row
-}
-
 fn suggestion_row(suggestion: &Suggestion) -> Row {
     let Suggestion { id, peer, protocol, port, end_port, port_count, reason } = suggestion;
     let ports = port_name(*port, *end_port, *protocol);
@@ -176,7 +153,13 @@ fn suggestion_row(suggestion: &Suggestion) -> Row {
     row
 }
 
-fn row(item: Item, state: &'static str, tone: Tone, peer: String, rest: [Cell; 4]) -> Row {
+pub(super) fn row(
+    item: Item,
+    state: &'static str,
+    tone: Tone,
+    peer: String,
+    rest: [Cell; 4],
+) -> Row {
     let cells = [Cell::text(state), Cell::text(&peer)].into_iter().chain(rest).collect();
     let fields = Fields { state, peers: peer, ..Fields::default() };
     Row::new(RowId::Item(item.into()), tone, cells, fields)

@@ -106,8 +106,9 @@ fn open_filter(model: &mut Model) {
 
 fn copy_ids(model: &mut Model) {
     let rows = model.list(Pane::List).targets();
-    let ids =
-        rows.iter().filter_map(|row| Some(row.violation().unwrap_or(&row.object()?.name).as_str()));
+    let ids = rows
+        .iter()
+        .filter_map(|row| Some(row.connection().unwrap_or(&row.object()?.name).as_str()));
     let text = ids.collect::<Vec<_>>().join(" ");
     model.effects.extend((!text.is_empty()).then_some(Effect::Copy(text)));
 }

@@ -7,16 +7,15 @@ use std::collections::BTreeSet;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{DemotionTarget, Resource, ResourceKind};
 use netenf_proposals::text::pluralize;
-use netenf_proposals::text::shell_word;
 
 use super::{decide, navigate};
 use crate::action::Action;
-use crate::command::{Command, Job, Outcome, Status, Verb};
+use crate::command::{Command, Job, Outcome, Status, Verb, command_line};
 use crate::dialog::{Control, Question, Step};
 use crate::diff::Diff;
 use crate::line::{Line, Tone};
 use crate::message::Effect;
-use crate::model::{Model, Pane, Place};
+use crate::model::{Model, Pane};
 use crate::write_plan::WritePlan;
 
 pub(super) const BUSY: &str = "wait until the running change has ended";
@@ -34,7 +33,7 @@ pub(super) fn preview_write(model: &mut Model) {
     }
     let scope = namespace.map_or(vec!["-A"], |namespace| vec!["-n", namespace]);
     let mut body = plan.preview();
-    body.push(command_line(model, &[vec!["review", "--plain"], scope].concat()));
+    body.push(command_line(&model.settings, &[vec!["review", "--plain"], scope].concat()));
     let job = Job::Write(plan);
     model.open_dialog(job.title(), body, Control::buttons(vec![('y', "Write", Step::Start(job))]));
 }
@@ -64,9 +63,9 @@ pub(super) fn check_selection(model: &mut Model, verb: Verb) {
 
 pub(super) fn acknowledge(model: &mut Model) {
     let Some(command) = for_selection(model, Verb::Acknowledge) else { return };
-    let count = pluralize(command.violations.len(), "connection");
+    let count = pluralize(command.connections.len(), "connection");
     let mut body = vec![Tone::Plain.line(format!("Keep {count} blocked, and stop reporting."))];
-    body.extend(selected_violation(model, &command));
+    body.extend(selected_connection(model, &command));
     model.open_dialog(command.title(), body, Control::ask(Question::Reason(command)));
 }
 
@@ -85,7 +84,7 @@ pub(super) fn undo_promotion(model: &mut Model) {
 
 /// Starts the dry run of a command.
 pub(super) fn check(model: &mut Model, command: Command) {
-    let body = vec![command_line(model, &command.arguments())];
+    let body = vec![command_line(&model.settings, &command.arguments())];
     model.effects.push(Effect::DryRun(command.clone()));
     model.open_dialog(command.title(), body, Control::Checking(command, model.now));
 }
@@ -99,10 +98,10 @@ pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outco
     let (title, mut body) = (command.title(), outcome.lines);
     command.results = outcome.objects;
     if command.verb == Verb::Allow && outcome.status == Status::Done {
-        body.splice(0..0, added_rules(model, &command));
-        body.extend(selected_violation(model, &command));
+        body.splice(0..0, command.added_rules(|key| model.objects.stored(key)));
+        body.extend(selected_connection(model, &command));
     }
-    body.push(command_line(model, &command.arguments()));
+    body.push(command_line(&model.settings, &command.arguments()));
     let control = if !outcome.failed_checks.is_empty() {
         Control::ask(Question::Checks(command, Vec::from_iter(outcome.failed_checks)))
     } else if outcome.status != Status::Done {
@@ -167,6 +166,7 @@ fn on_stored(model: &mut Model, job: Job) {
         Job::Write(plan) => on_written(model, plan),
         Job::Run(command) => {
             model.list_mut(Pane::List).clear_marks();
+            model.review.rules.clear_marks();
             model.last_promotion = matches!(command.verb, Verb::Promote(_)).then_some(command);
         }
     }
@@ -214,52 +214,17 @@ fn for_selection(model: &mut Model, verb: Verb) -> Option<Command> {
     }
     let objects: Vec<_> =
         keys.iter().filter_map(|key| model.objects.stored(key)).cloned().collect();
-    let violations = rows.iter().filter_map(|row| row.violation()).cloned().collect();
-    (!objects.is_empty()).then(|| Command::new(verb, objects, violations))
+    let connections = rows.iter().filter_map(|row| row.connection()).cloned().collect();
+    (!objects.is_empty()).then(|| Command::new(verb, objects, connections))
 }
 
-/// The rules that the dry run of the command added.
-fn added_rules(model: &Model, command: &Command) -> Vec<Line> {
-    let mut lines = Vec::new();
-    for after in &command.results {
-        let key = after.key();
-        // It is new, or in a namespace that is not shown.
-        let Some(before) = model.objects.stored(&key) else {
-            lines.push(Tone::Warning.line(format!("! also writes {key}")));
-            continue;
-        };
-        let added = Diff::new(Some(before), after).added;
-        if added.is_empty() {
-            continue;
-        }
-        lines.push(
-            Tone::Warning.line(format!("! widens {key} by {}", pluralize(added.len(), "rule"))),
-        );
-        lines.extend(added);
-    }
-    lines
-}
-
-/// The evidence of the selected violation, if the command is only about it.
-fn selected_violation(model: &Model, command: &Command) -> Vec<Line> {
-    let list = model.list(Pane::List);
-    let row = list.selected().filter(|row| command.violations.iter().eq(row.violation()));
+/// The evidence of the selected connection, if the command is only about it.
+fn selected_connection(model: &Model, command: &Command) -> Vec<Line> {
+    let list = model.list(model.pane);
+    let row = list.selected().filter(|row| command.connections.iter().eq(row.connection()));
     row.map(|row| row.describe(list.columns, model.now)).unwrap_or_default()
 }
 
 fn are_proposals(objects: &[Resource]) -> bool {
     objects.iter().all(|object| object.kind() == ResourceKind::Proposal)
-}
-
-/// The command that makes the same change in a shell.
-fn command_line(model: &Model, arguments: &[impl AsRef<str>]) -> Line {
-    let place = match &model.settings.place {
-        Place::Folder(path) => ["--dir", path],
-        Place::Context(name) => ["--context", name],
-        Place::Server(url) => ["--server", url],
-    };
-    let flags = model.settings.flags.iter().map(String::as_str);
-    let words: Vec<String> =
-        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(shell_word).collect();
-    Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
 }

@@ -1,14 +1,15 @@
 //! Decisions on the rules of the open object. Nothing here changes the store.
 
-use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
+use netenf_proposals::lifecycle::{Resource, ResourceKey, RuleKey};
 use netenf_proposals::text::pluralize;
 
+use crate::command::{Command, Scope, Verb};
 use crate::decision::Decision;
 use crate::dialog::{Control, Question, Step};
 use crate::line::Tone;
 use crate::message::Effect;
 use crate::model::Model;
-use crate::row::{Item, Row, rule};
+use crate::row::{Row, rule, uncovered};
 
 const NO_RULE: &str = "select a learned rule; rules written by hand are changed in the spec";
 
@@ -16,7 +17,7 @@ const NO_RULE: &str = "select a learned rule; rules written by hand are changed 
 pub(super) fn toggle(model: &mut Model) {
     let rows = model.review.rules.targets();
     let decisions = toggled(&rows);
-    if decisions.is_empty() && rows.iter().any(|row| open_id(row).is_some()) {
+    if decisions.is_empty() && rows.iter().any(|row| is_resolvable(row)) {
         resolve(model);
     } else {
         add_to_open(model, decisions);
@@ -36,44 +37,47 @@ pub(super) fn ask(model: &mut Model, title: &str, question: fn(ResourceKey, Rule
     model.open_dialog(title, row.describe(&rule::COLUMNS, model.now), control);
 }
 
-/// Offers the choices for the selected uncovered items and suggestions.
+/// Offers the choices for the selected connections, or else for the selected suggestions.
 pub(super) fn resolve(model: &mut Model) {
+    let Some(object) = model.review.key.as_ref().and_then(|key| model.objects.stored(key)) else {
+        return;
+    };
     let mut rows = model.review.rules.targets();
-    rows.retain(|row| open_id(row).is_some());
-    let Some(key) = &model.review.key else { return };
+    rows.retain(|row| is_resolvable(row));
     let body = match rows.as_slice() {
         [] => return model.notify(Tone::Warning, "select an uncovered item or a suggestion"),
         [row] => row.describe(&rule::COLUMNS, model.now),
         several => vec![Tone::Plain.line(pluralize(several.len(), "item"))],
     };
-    let ids: Vec<String> = rows.iter().filter_map(|row| open_id(row)).cloned().collect();
-    let for_all = |decision: fn(String) -> Decision| {
-        Step::Decide(key.clone(), ids.iter().cloned().map(decision).collect())
+    let suggestions = rows.iter().filter_map(|row| row.suggestion()).cloned();
+    let decisions: Vec<Decision> = suggestions.map(Decision::Allow).collect();
+    let choices = if decisions.is_empty() {
+        connection_choices(object, &rows)
+    } else if decisions.len() == rows.len() {
+        vec![('a', "Allow", Step::Decide(object.key(), decisions))]
+    } else {
+        return model.notify(Tone::Warning, "resolve connections and suggestions separately");
     };
-    let step = |row: &&Row| rule::next_step(model.objects.stored(key)?, row);
-    let mut choices = Vec::new();
-    if rows.iter().all(|row| step(row).is_some_and(|step| step.is_by_name())) {
-        choices.push(('n', "Name", for_all(Decision::AllowName)));
-    }
-    if rows.iter().filter_map(step).all(|step| step.can_allow) {
-        choices.push(('a', "Allow", for_all(Decision::Allow)));
-    }
-    if rows.iter().all(|row| matches!(row.item(), Some(Item::Uncovered(_)))) {
-        choices.push(('d', "Deny", for_all(Decision::Deny)));
-        if let [id] = ids.as_slice()
-            && rows.iter().filter_map(step).all(|step| step.takes_networks)
-        {
-            choices.push((
-                'c',
-                "CIDR",
-                Step::Ask(Question::Networks(key.clone(), id.clone()).into()),
-            ));
-        }
-    }
-    if choices.is_empty() {
-        return model.notify(Tone::Warning, "resolve these items one by one");
-    }
     model.open_dialog("Resolve", body, Control::buttons(choices));
+}
+
+/// Each choice leads to a command, which changes both ends.
+fn connection_choices(object: &Resource, rows: &[&Row]) -> Vec<(char, &'static str, Step)> {
+    let ids: Vec<String> = rows.iter().filter_map(|row| row.connection()).cloned().collect();
+    let command = |verb| Command::new(verb, vec![object.clone()], ids.clone());
+    let ways: Vec<_> = rows.iter().filter_map(|row| uncovered::ways(object, row)).collect();
+    let mut choices = Vec::new();
+    if ways.iter().all(|way| way.is_allowable && way.is_by_name) {
+        choices.push(('a', "Allow the name", Step::Check(command(Verb::Allow))));
+        choices.push(('i', "IP addresses", Step::Check(command(Verb::Allow).by(Scope::Addresses))));
+    } else if ways.iter().all(|way| way.is_allowable) {
+        choices.push(('a', "Allow", Step::Check(command(Verb::Allow))));
+    }
+    choices.push(('d', "Deny", Step::Ask(Question::Reason(command(Verb::Acknowledge)).into())));
+    if matches!(&ways[..], [way] if way.takes_networks) {
+        choices.push(('c', "CIDR", Step::Ask(Question::Networks(command(Verb::Allow)).into())));
+    }
+    choices
 }
 
 /// Adds decisions as one step, or none if one of them is refused.
@@ -136,10 +140,6 @@ fn toggled(rows: &[&Row]) -> Vec<Decision> {
     rows.iter().filter_map(|row| row.rule()).cloned().map(Decision::Accept).collect()
 }
 
-/// The ID of an uncovered item or a suggestion.
-fn open_id(row: &Row) -> Option<&String> {
-    match row.item()? {
-        Item::Uncovered(id) | Item::Suggestion(id) => Some(id),
-        Item::Rule(_) | Item::Manual(_) => None,
-    }
+fn is_resolvable(row: &Row) -> bool {
+    row.connection().is_some() || row.suggestion().is_some()
 }

@@ -1,7 +1,7 @@
 use netenf_api::Mode;
 use netenf_proposals::fixture;
 use netenf_proposals::lifecycle::{Resource, RuleKey, refuse};
-use netenf_tui::{Effect, Job, Pending, StoreEvent};
+use netenf_tui::{Decision, Effect, Job, Pending, StoreEvent};
 use rstest::rstest;
 
 use crate::driver::{Driver, objects, proposal, settings};
@@ -14,9 +14,6 @@ const REFUSE_DB: &str = "enter j space";
 #[case::range("jj v j space", "- to shop/statefulset/ftp 30000/TCP")]
 #[case::ports("j e 5432-5440 enter", "+ to shop/statefulset/db 5432-5440/TCP")]
 #[case::note("j n legacy enter", "~ note on StatefulSet/shop/db 5432/TCP: legacy")]
-#[case::address("/example enter u a", "+ to 203.0.113.7/32 443/TCP")]
-#[case::network("/example enter u c 203.0.113.0/24 enter", "+ to 203.0.113.0/24 443/TCP")]
-#[case::deny("/example enter space d", "~ leave u3f9k denied")]
 #[case::suggestion("G u a", "+ to shop/statefulset/ftp 30000-31500/TCP")]
 fn a_decision_is_written_after_its_diff(#[case] keys: &str, #[case] line: &str) {
     let mut review = Driver::new();
@@ -30,7 +27,7 @@ fn a_decision_is_written_after_its_diff(#[case] keys: &str, #[case] line: &str) 
 #[rstest]
 #[case("j e 70000 enter", "is not a port")]
 #[case("j e 10.0.0.0/8 enter", "selects pods, not addresses")]
-#[case("/example enter u c 10.0.0.0/8 enter", "203.0.113.7/32 is not in 10.0.0.0/8")]
+#[case("/example enter u c 10.0.0.0 enter", "is not a CIDR")]
 #[case("/old enter space", "the exact peer of")]
 #[case("/manual enter space", "rules written by hand")]
 fn a_refused_decision_says_why(#[case] keys: &str, #[case] reason: &str) {
@@ -84,8 +81,10 @@ fn decisions_that_no_longer_fit_are_named() {
 
 #[test]
 fn a_write_takes_new_counts_and_no_unseen_addresses() {
-    let mut review = Driver::new();
-    review.press("enter /example enter u a w y");
+    // As an earlier release saved it.
+    let saved = [(Resource::from(proposal("api")).key(), vec![Decision::Allow("u3f9k".into())])];
+    let mut review = Driver::loading(settings(""), saved.into());
+    review.list().press("w y");
     let Some(Job::Write(plan)) = review.model.running() else { panic!("nothing is written") };
     let mut newer = proposal("api");
     newer.status.as_mut().unwrap().rules[1].count = 900;

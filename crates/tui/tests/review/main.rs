@@ -2,6 +2,7 @@
 #![expect(clippy::unwrap_used, clippy::panic, reason = "helpers of tests fail as tests do")]
 
 mod config;
+mod connections;
 mod decisions;
 mod driver;
 mod live;
