@@ -46,11 +46,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 ":: :_kubectl-netenf_commands" \
@@ -122,6 +124,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -131,6 +134,7 @@ never\:"Never"))' \
 '--all[List every finding by itself, also the low ones]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -193,6 +197,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -201,6 +206,7 @@ never\:"Never"))' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -236,7 +242,7 @@ kube-router\:"Denies connections from the pod'\''s own node"
 kindnet\:"Denies connections from the pod'\''s own node"))' \
 '*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
 '*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
-'(--input-file)--for=[Follow what the agent learns for a time, such as 10m, then print the summary]:DURATION:_default' \
+'(--input-file)--for=[Follow the cluster for a time, such as 10m, then print the summary]:DURATION:_default' \
 '*--exclude-namespace=[Namespace that gets no proposals (repeatable)]:NAMESPACE:_default' \
 '*--exclude-workload=[Workload that gets no proposals, as \[NAMESPACE/\]KIND/NAME (repeatable)]:WORKLOAD:_default' \
 '--subjects=[Kinds of workloads that get proposals]:KINDS:((standard\:"Deployment, StatefulSet and DaemonSet"
@@ -285,16 +291,19 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
-'(--input-file)-w[Follow what the agent learns until Ctrl-C, then print the summary]' \
-'(--input-file)--watch[Follow what the agent learns until Ctrl-C, then print the summary]' \
+'(--input-file)--from-cluster[Read Hubble Relay or Goldmane, also with --dir or if an agent runs]' \
+'(--input-file)-w[Follow the cluster until Ctrl-C, then print the summary]' \
+'(--input-file)--watch[Follow the cluster until Ctrl-C, then print the summary]' \
 '--fresh[Start over\: discard the stored counts, and the evidence of proposals that are learned again]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::workloads -- Workloads to learn, as KIND/NAME; all workloads by default:_default' \
@@ -379,6 +388,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -392,6 +402,7 @@ never\:"Never"))' \
 '--strict[Print and store nothing, and exit with 3, if a document cannot be read]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -472,6 +483,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -482,6 +494,7 @@ never\:"Never"))' \
 '--force-conflicts[Take over fields that other managers own]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -527,6 +540,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -536,6 +550,7 @@ never\:"Never"))' \
 '--no-headers[Print no column titles]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -604,6 +619,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -614,6 +630,7 @@ never\:"Never"))' \
 '--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and --base]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -652,6 +669,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -661,6 +679,7 @@ never\:"Never"))' \
 '--ascii[Draw borders with ASCII characters]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -704,6 +723,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -713,6 +733,7 @@ never\:"Never"))' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::ids -- IDs of connections, uncovered items, violations or suggestions:_default' \
@@ -756,6 +777,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -763,6 +785,7 @@ never\:"Never"))' \
 '--undo[No longer ignore the proposals]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -806,6 +829,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -814,6 +838,7 @@ never\:"Never"))' \
 '--yes[Do not ask for confirmation; required without a terminal]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -879,6 +904,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -899,6 +925,7 @@ never\:"Never"))' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -944,12 +971,14 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Confirm all policies of the namespace that have a time limit]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1008,6 +1037,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1016,6 +1046,7 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1091,6 +1122,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1104,6 +1136,7 @@ never\:"Never"))' \
 '--no-headers[Print no column titles]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1151,6 +1184,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1160,6 +1194,7 @@ never\:"Never"))' \
 '--yes[Do not ask for confirmation; required for --all without a terminal]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::ids -- IDs of violations or connections:_default' \
@@ -1220,6 +1255,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1227,6 +1263,7 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1288,6 +1325,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1297,6 +1335,7 @@ never\:"Never"))' \
 '(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1340,11 +1379,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1389,11 +1430,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
@@ -1449,6 +1492,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1458,6 +1502,7 @@ never\:"Never"))' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1510,6 +1555,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1517,6 +1563,7 @@ never\:"Never"))' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::workloads -- Workloads\: KIND/NAME or NAMESPACE/KIND/NAME:_default' \
@@ -1597,6 +1644,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1610,6 +1658,7 @@ never\:"Never"))' \
 '--not[Invert the next filter, for example --not --peer host]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::endpoints -- Sender or receiver\: KIND/NAME, pod/NAME, node/NAME, namespace/NAME, an address, CIDR or domain name, world, host, apiserver:_default' \
@@ -1655,12 +1704,14 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--exit-code[Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1703,6 +1754,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1712,6 +1764,7 @@ never\:"Never"))' \
 '--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1750,6 +1803,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1757,6 +1811,7 @@ never\:"Never"))' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1793,11 +1848,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 ':shell -- Name of the shell:(bash elvish fish powershell zsh)' \
@@ -1844,11 +1901,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1889,11 +1948,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1932,6 +1993,7 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
@@ -1939,6 +2001,7 @@ never\:"Never"))' \
 '(--agent)--client[]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -1975,11 +2038,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 && ret=0
@@ -2016,11 +2081,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 ':folder -- Folder for the pages, such as /usr/local/share/man/man1:_files' \
@@ -2058,11 +2125,13 @@ never\:"Never"))' \
 '-v+[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--v=[Log the context and server from 1, and each request from 6]:LEVEL:_default' \
 '--agent-namespace=[Namespace of the agent, for users who may not search for it]:NAMESPACE:_default' \
+'--source-namespace=[Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one]:NAMESPACE:_default' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
+'--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
 '*::words -- Words of the command line, the last of which is completed:_default' \

@@ -1,7 +1,7 @@
-//! The agent with live sources: real Hubble servers and Relay, a stand-in for Goldmane, and a real
+//! The agent and the plugin with live sources: real Hubble servers and Relay, a stand-in for Goldmane, and a real
 //! OpenTelemetry Collector that sends the log of ztunnel.
 //!
-//! `api`, `flow`, `scenario` and `source` are helpers; the other modules are tests.
+//! `api`, `flow`, `port_forward`, `scenario` and `source` are helpers; the other modules are tests.
 
 mod api;
 mod bad_input;
@@ -14,8 +14,10 @@ mod flow;
 mod hubble_protocol;
 mod istio;
 mod logs;
+mod port_forward;
 mod recordings;
 mod restarts;
 mod samples;
 mod scenario;
 mod source;
+mod without_agent;

@@ -1,4 +1,4 @@
-//! The plugin's port-forward to the leading agent.
+//! The plugin's port-forward to the leading agent, and to Hubble Relay.
 
 use netenf_testkit::background::Background;
 use netenf_testkit::cluster::Cluster;
@@ -42,6 +42,8 @@ fn a_flow_reader_follows_flows_across_a_killed_leader() {
     let mut records = text.lines().filter(|line| line.starts_with('{'));
     assert!(records.all(|record| text.matches(record).count() == 1), "{text}");
     kubectl("-n=netenf delete rolebinding kim");
+    let direct = Cluster::shared().admin().plugin("learn -n=follow --from-cluster --for=1s");
+    Background::start(direct).ends(0, &["Hubble Relay", "deployment-db-ingress", "port: 8082"]);
     await_settled();
 }
 

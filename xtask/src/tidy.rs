@@ -143,6 +143,7 @@ pub const ALLOWED: [(&str, &[&str]); 30] = [
             "netenf-proposals",
             "netenf-proto",
             "netenf-store",
+            "netenf-tls",
             "netenf-tui",
             "netenf-workflow",
         ],

@@ -120,7 +120,7 @@ impl NodeArguments {
         );
         let server_name = server_name(self.provider_tls_server_name.as_deref())?;
         Ok(Some(Destination::Controller(
-            Target { address, server_name, certificates },
+            Target { address, server_name, certificates, tunnel: None },
             self.provider_token_file.clone(),
         )))
     }

@@ -49,7 +49,7 @@ impl Source for Client {
 
     fn run(self: Arc<Self>, start: Start, tls: Option<CertificateStore>, output: Output) -> Task {
         let (address, server_name) = (self.address.clone(), self.server_name.clone());
-        let target = Target { address, server_name, certificates: tls };
+        let target = Target { address, server_name, certificates: tls, tunnel: None };
         Box::pin(async move {
             match self.server {
                 Server::Hubble => hubble::follow(target, start, &output).await,

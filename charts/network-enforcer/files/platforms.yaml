@@ -1,4 +1,4 @@
-# What the chart and `kubectl netenf install` know about platforms. In each list, the first row that fits counts.
+# What the chart and `kubectl netenf` know about platforms. In each list, the first row that fits counts.
 
 # The places of the Service hubble-relay. With TLS, its namespace has the Secret hubble-relay-client-certs.
 # daemonSet: the row fits only if kube-system has it. values: what TLS needs below controller.provider.
@@ -18,6 +18,7 @@ relays:
 
 # The clusters whose traffic the node agents do not see.
 # daemonSets: the cluster has all of them. nodeLabels: all nodes have them.
+# fix: a plugin that finds no source prints it up to the semicolon.
 hiddenFromNodeAgents:
 - name: GKE Dataplane V2
   daemonSets: [anetd]

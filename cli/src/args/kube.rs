@@ -82,6 +82,12 @@ pub(crate) struct KubeArgs {
         env = "NETENF_AGENT_NAMESPACE"
     )]
     agent_namespace: Option<String>,
+    /// Namespace of Hubble Relay or Goldmane, if no agent runs and it is not the usual one
+    #[arg(long, global = true, hide = true, value_name = "NAMESPACE")]
+    pub(crate) source_namespace: Option<String>,
+    /// If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking
+    #[arg(long, global = true, hide = true)]
+    pub(crate) read_secret: bool,
     /// Reach the agent's gRPC service at this address, without a port-forward
     #[arg(long, global = true, hide = true, value_name = "HOST:PORT")]
     pub(crate) direct: Option<String>,
@@ -100,7 +106,7 @@ pub(crate) struct KubeArgs {
 // === impl KubeArgs ===
 
 impl KubeArgs {
-    /// The given flags that choose the cluster. Credentials are left out.
+    /// The given flags that choose the cluster and its source of flows. Credentials are left out.
     pub(crate) fn cluster_flags(&self) -> Vec<String> {
         let file = self.kubeconfig.as_ref().map(|file| file.display().to_string());
         let flags = [
@@ -108,11 +114,13 @@ impl KubeArgs {
             ("--context", self.context.clone()),
             ("--cluster", self.cluster.clone()),
             ("--server", self.server.as_deref().map(without_user)),
+            ("--source-namespace", self.source_namespace.clone()),
         ];
         flags
             .into_iter()
             .filter_map(|(flag, value)| Some([flag.to_owned(), value?]))
             .flatten()
+            .chain(self.read_secret.then(|| "--read-secret".to_owned()))
             .collect()
     }
 

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use netenf_client::FlowStream;
+use netenf_client::{Connection, FlowStream};
 use netenf_flows::Record;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{Config, Learner, LostEvents, NodeStatus};
@@ -17,6 +17,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{BufferedPrinter, OrTemplate, escaped_json, print, report, report_advice};
 use crate::wiring::StateArgs;
+use crate::wiring::direct_flows::{DirectSource, Extent, lacks_agent};
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::{self, FlowInput, live_flows};
 
@@ -37,7 +38,7 @@ const EARLIER_FLOWS: usize = 20;
 /// Show the flows of a cluster or a recording
 ///
 /// Without --input-file, these are the latest 4,096 flows that the agent received; -f goes on with
-/// new ones.
+/// new ones. Without an agent they come from Hubble Relay or Goldmane, through a port-forward.
 ///
 /// Several values of one flag are alternatives; different flags must all match. --not inverts the
 /// next filter. With -n either endpoint can be in the namespace. Tables leave out replies, packets of
@@ -103,17 +104,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         print(&filter.to_string())?;
         return Ok(Exit::Done);
     }
-    let index = wiring::read_index(
-        &args.state,
-        None,
-        global.selected_namespace(),
-        &crate::output::Reporter::default(),
-    )?;
-    let index = Arc::new(index);
-    let (mut source, filter) = if args.input.files.is_empty() {
-        args.open_agent(global)?
+    let (mut source, filter, index) = if args.input.files.is_empty() {
+        args.open_cluster(global)?
     } else {
-        (Source::recording(args.input.replay()?, &index), filter)
+        let index = args.index(None, global)?;
+        (Source::recording(args.input.replay()?, &index), filter, index)
     };
     let filter = filter.with_index(&index);
     let has_flows = if args.group {
@@ -122,7 +117,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         args.print_list(&mut source, &filter)?
     };
     if !has_flows && args.first != Some(0) {
-        args.report_no_match(&filter);
+        args.report_no_match(&source, &filter);
     }
     source.finish();
     Ok(Exit::Done)
@@ -131,27 +126,54 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 // === impl Args ===
 
 impl Args {
-    /// The agent's flows, and the filter with the context's namespace as its default.
-    fn open_agent(&self, global: &GlobalArgs) -> Result<(Source, Filter), CommandError> {
+    fn index(
+        &self,
+        cluster: Option<&Connection>,
+        global: &GlobalArgs,
+    ) -> Result<Arc<Index>, CommandError> {
+        let (namespace, reporter) =
+            (global.selected_namespace(), crate::output::Reporter::default());
+        wiring::read_index(&self.state, cluster, namespace, &reporter).map(Arc::new)
+    }
+
+    /// The cluster's flows, the filter with the context's namespace as its default, and the objects.
+    fn open_cluster(
+        &self,
+        global: &GlobalArgs,
+    ) -> Result<(Source, Filter, Arc<Index>), CommandError> {
         let connected = match global.kube.direct {
             Some(_) => global.clone(),
             None => live_flows::connect(global, "flows")?.0,
         };
         let namespace =
             if self.filter.names_namespace() { global } else { &connected }.selected_namespace();
+        let filter = Filter::new(&self.filter, namespace)?;
+        let interrupt = || {
+            if self.follow && self.group { Interrupt::catch() } else { Ok(Interrupt::default()) }
+        };
+        if lacks_agent(&connected) {
+            let source = DirectSource::find(&connected)?;
+            let index = self.index(Some(source.cluster()), &connected)?;
+            let extent = if self.follow { Extent::Endless } else { Extent::Recent };
+            return Ok((Source::direct(source, extent, interrupt()?, &index), filter, index));
+        }
+        let index = self.index(None, global)?;
         let request = WatchFlowsRequest {
             follow: self.follow,
             with_json: true,
             ..live_flows::request(namespace)
         };
         let stream = FlowStream::start(live_flows::agent(&connected)?, request);
-        let interrupt =
-            if self.follow && self.group { Interrupt::catch()? } else { Interrupt::default() };
-        Ok((Source::Agent(stream, interrupt), Filter::new(&self.filter, namespace)?))
+        Ok((Source::Agent(stream, interrupt()?), filter, index))
     }
 
-    fn report_no_match(&self, filter: &Filter) {
-        if self.input.files.is_empty() {
+    fn report_no_match(&self, source: &Source, filter: &Filter) {
+        if matches!(source, Source::Direct { .. }) {
+            report(&crate::output::escaped(&format!(
+                "no recent flow in {} matches; check -n or -A",
+                filter.scope()
+            )));
+        } else if self.input.files.is_empty() {
             report_advice(advice![
                 format!("no recent flow in {} matches; check -n or -A, and ", filter.scope()),
                 Subcommand::Status
@@ -179,10 +201,10 @@ impl Args {
             match (record, self.output) {
                 // Learning needs the replies, as they show which connections succeeded.
                 (Record::Flow(flow), Format::Json) if filter.matches_connection(flow) => {
-                    // A line of a log may be text, or depend on a header.
+                    // A line of a log may be text, or depend on a header. A live source has none.
                     let is_log = matches!(flow.provider, netenf_learn::Provider::Log(_));
                     let encoded = || escaped_json(&netenf_flows::netenf::encode_flow(flow.clone()));
-                    lines.add(&if is_log { encoded() } else { raw() })?;
+                    lines.add(&if is_log || json.is_empty() { encoded() } else { raw() })?;
                 }
                 (
                     Record::Lost(LostEvents { time, .. })

@@ -1,4 +1,4 @@
-//! `learn`: creates proposals from recorded flows, or shows those of the agent.
+//! `learn`: creates proposals from recorded or live flows, or shows those of the agent.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -21,17 +21,24 @@ use netenf_store::Resource;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, BufferedPrinter, escaped, print, report};
+use crate::wiring::direct_flows::{DirectSource, lacks_agent};
+use crate::wiring::live_flows;
 use crate::wiring::recording::{Period, ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::session::{self, Contents, LearnOptions, LearnTotals, Session};
 
 mod cluster;
+mod direct;
 mod hints;
 
 /// Learn from traffic and propose policies
 ///
 /// In a cluster the agent learns all the time. This command shows its source, what it skipped and
 /// what it proposes; --watch and --for follow it.
+///
+/// Without an agent, or with --from-cluster, it reads Hubble Relay or Goldmane through a port-forward:
+/// the flows that they still hold, and with --for or --watch also new ones. It changes nothing in the
+/// cluster, and Ctrl-C keeps what was learned.
 ///
 /// With --input-file it reads recordings of Hubble (hubble observe -o json), Goldmane, ztunnel or
 /// the node agent. For each workload and direction it proposes a policy that allows only the
@@ -45,6 +52,9 @@ mod hints;
   # Use the cluster's objects to identify workloads, and store the proposals in a folder
   kubectl netenf learn --input-file flows.jsonl --cluster-state state.yaml --dir policies
 
+  # Learn a namespace from the cluster for 10 minutes, with nothing installed
+  kubectl netenf learn -n shop --from-cluster --for 10m --dir policies
+
   # Learn one namespace from a compressed recording, and print the counts
   kubectl netenf learn -n shop --input-file flows.jsonl.gz -o json")]
 pub(crate) struct Args {
@@ -53,10 +63,13 @@ pub(crate) struct Args {
     /// Workloads to learn, as KIND/NAME; all workloads by default
     #[arg(value_name = "WORKLOAD")]
     workloads: Vec<String>,
-    /// Follow what the agent learns until Ctrl-C, then print the summary
+    /// Read Hubble Relay or Goldmane, also with --dir or if an agent runs
+    #[arg(long, conflicts_with = "files")]
+    from_cluster: bool,
+    /// Follow the cluster until Ctrl-C, then print the summary
     #[arg(short, long, conflicts_with = "files")]
     watch: bool,
-    /// Follow what the agent learns for a time, such as 10m, then print the summary
+    /// Follow the cluster for a time, such as 10m, then print the summary
     #[arg(long = "for", value_name = "DURATION", conflicts_with = "files", value_parser = crate::clock::parse_seconds)]
     duration: Option<i64>,
     /// Namespace that gets no proposals (repeatable)
@@ -84,10 +97,10 @@ pub(crate) struct Args {
     #[arg(long, default_value_t = 128, value_name = "BITS", value_parser = clap::value_parser!(u8).range(1..=128))]
     ambient_probe_prefix: u8,
     /// Learn only flows from this time on: RFC 3339, or an age such as 3d
-    #[arg(long, value_name = "TIME", requires = "files")]
+    #[arg(long, value_name = "TIME")]
     since: Option<String>,
     /// Learn only flows before this time; with a later --since, the time between them is left out
-    #[arg(long, value_name = "TIME", requires = "files")]
+    #[arg(long, value_name = "TIME")]
     until: Option<String>,
     /// Start over: discard the stored counts, and the evidence of proposals that are learned again
     #[arg(long)]
@@ -137,14 +150,37 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if !args.recording.is_given() {
-        return cluster::run(global, args);
+    if args.recording.is_given() {
+        return learn(global, args, None);
     }
+    let connected = if args.from_cluster {
+        global.with_cluster()?
+    } else {
+        let connected = live_flows::connect(global, "learn");
+        // A flag that needs a recording is the more likely mistake.
+        let (connected, cluster) =
+            connected.or_else(|error| cluster::reject_recording_flags(args).and(Err(error)))?;
+        if !lacks_agent(&connected) {
+            return cluster::run(connected, &cluster, args);
+        }
+        connected
+    };
+    let source = DirectSource::find(&connected)?;
+    learn(&GlobalArgs { dir: global.dir.clone(), cluster: None, ..connected }, args, Some(&source))
+}
+
+/// Learns from `source`, or else from the recording.
+fn learn(
+    global: &GlobalArgs,
+    args: &Args,
+    source: Option<&DirectSource>,
+) -> Result<Exit, CommandError> {
     let [since, until] = [&args.since, &args.until].map(|time| {
         time.as_deref().map(|text| crate::clock::parse_time(text, crate::clock::now())).transpose()
     });
     let recording = args.recording.within(Period { since: since?, until: until? });
-    let mut index = args.recording.index()?;
+    let namespace = source.and(global.selected_namespace());
+    let mut index = recording.index_of(source.map(DirectSource::cluster), namespace)?;
     let mut policies = Vec::new();
     let mut keep_policy = |object: &Resource| policies.extend(monitored_policy(object));
     let contents = Contents::Visited(&mut keep_policy);
@@ -156,9 +192,23 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         index.add_seen_resolvers(&session.state()?.edges());
     }
     let configured = |config| args.config(global, config, &index);
-    let ReadRecording { mut learner, summary, recorded, times } =
-        recording.learn(session.as_ref(), &index, configured)?;
-    args.check_workloads(global, &learner)?;
+    let (ReadRecording { mut learner, summary, recorded, times }, exit) = match source {
+        Some(source) => {
+            let learner = recording.live_learner(session.as_ref(), &index, configured)?;
+            drop(index);
+            args.read_source(source, &recording, learner)?
+        }
+        None => (recording.learn(session.as_ref(), &index, configured)?, Exit::Done),
+    };
+    let index = Arc::clone(learner.cluster());
+    let exit = match args.check_workloads(global, &learner) {
+        // Live flows cannot be read again, so those of the other workloads are kept.
+        Err(error) if source.is_some() => {
+            output::report_error(&error);
+            if exit == Exit::Done { error.exit() } else { exit }
+        }
+        checked => checked.map(|()| exit)?,
+    };
     learner.close_connections();
     let mut proposals = learner.proposals();
     let namespaced = global.is_all_namespaces();
@@ -200,9 +250,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         warn_overlap(&earlier, &outcome);
     }
     args.report_hints(&outcome, &learner, &index, learn_again);
-    recording_report::warn_missing_owners(&index);
-    recording_report::warn_unknown_workloads(&outcome, &index);
-    Ok(Exit::Done)
+    if recording.state.has_files() {
+        recording_report::warn_missing_owners(&index);
+        recording_report::warn_unknown_workloads(&outcome, &index);
+    }
+    if source.is_some() && session.is_none() {
+        report(
+            "hint: nothing was stored; --from-cluster --dir DIR keeps the proposals in a folder",
+        );
+    }
+    Ok(exit)
 }
 
 // === impl Args ===

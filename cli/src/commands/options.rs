@@ -28,7 +28,8 @@ pub(crate) fn run(_: &Args) -> Result<Exit, CommandError> {
         .help_template("{options}")
         .mut_args(|flag| {
             let is_ignored = flag.get_help().is_none();
-            flag.hide(is_ignored).hide_possible_values(true).hide_env_values(true)
+            let takes_values = flag.get_action().takes_values();
+            flag.hide(is_ignored).hide_possible_values(takes_values).hide_env_values(true)
         });
     print(&format!(
         "These flags can be passed to any command:\n\n{}\n\

@@ -25,6 +25,7 @@ use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
 
+mod direct;
 mod table;
 mod watch;
 
@@ -36,6 +37,8 @@ mod watch;
 /// By default these are the violations that the agent, or learn, stored in the policies. With
 /// --input-file they are found in a recording, and nothing is written. Acknowledged violations are
 /// hidden by default. With -n either endpoint can be in the namespace.
+///
+/// Without an agent, it lists the drops that Hubble Relay or Goldmane reports, through a port-forward.
 ///
 /// Connections that the source of flows reports as denied by a policy of others are listed too, with
 /// the name of that policy. They are marked as not-ours, and do not affect the exit code.
@@ -113,6 +116,15 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         since.is_none_or(|since| last >= i128::from(since.0))
     };
     warn_unseen_denials(global);
+    let source = args.direct_source(global)?;
+    if let Some(source) = source.as_ref().filter(|_| args.watch.is_given()) {
+        args.selection.check_names(&[], &scope)?;
+        return args.follow_drops(global, source, |drop| {
+            endpoints.matches_violation(drop, None)
+                && is_recent(drop)
+                && args.selects_denial(drop, &[])
+        });
+    }
     if args.watch.is_given() {
         return args.follow(global, &scope, |entry| {
             args.selection.matches(entry.policy, &scope)
@@ -120,10 +132,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 && is_recent(&entry.violation)
         });
     }
-    let session = Session::open(global)?;
+    let session = match source {
+        Some(_) => Session::open_if_installed(global, &mut Vec::new())?.unwrap_or_default(),
+        None => Session::open(global)?,
+    };
     let search = args.selection.search([&*session.listing().objects], &scope)?;
     let Found { mut entries, mut denials, without_policy, connections } =
         args.entries(&session, &search.objects)?;
+    if let Some(source) = &source {
+        denials = args.recent_drops(source)?;
+    }
     let has_violations = !entries.is_empty() || !denials.is_empty();
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
     denials.retain(|denial| {
@@ -180,6 +198,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         selection::report_empty_namespace(global, session.listing().objects.iter());
         report_advice(if has_violations {
             "no violations found that match the filters".into()
+        } else if source.is_some() {
+            "no drops found in the recent flows; --watch waits for new ones".into()
         } else {
             args.no_violations_message(global, &search.objects)
         });

@@ -73,9 +73,8 @@ pub(crate) fn connect(
     let global = global.with_store().map_err(|error| {
         if error.exit() == Exit::Usage { needs_recording("set KUBECONFIG") } else { error }
     })?;
-    let cluster = global
-        .cluster
-        .clone()
-        .ok_or_else(|| needs_recording("run without --dir and NETENF_DIR"))?;
+    let alternative =
+        if verb == "learn" { "add --from-cluster" } else { "run without --dir and NETENF_DIR" };
+    let cluster = global.cluster.clone().ok_or_else(|| needs_recording(alternative))?;
     Ok((global, cluster))
 }

@@ -1,10 +1,13 @@
-//! The progress bar for recordings that take more than a second to read. It needs a terminal.
+//! The progress of flows that take more than a second to read. It needs a terminal.
 
 use std::io::IsTerminal as _;
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use netenf_flows::Progress;
+
+use crate::clock::format_duration;
+use crate::output::report;
 
 /// The number of records between two checks of the time. Checking is cheap compared to so many
 /// records, and still frequent for a slow source.
@@ -16,6 +19,63 @@ pub(crate) struct Bar {
     records: u32,
     is_terminal: bool,
     bar: Option<ProgressBar>,
+}
+
+/// The line for live flows, which is created when it is first shown.
+pub(crate) struct Spinner {
+    /// `None` if it is never shown.
+    shown_from: Option<Instant>,
+    bar: Option<ProgressBar>,
+}
+
+// === impl Spinner ===
+
+impl Spinner {
+    pub(crate) fn new() -> Self {
+        let shown_from = Instant::now() + Duration::from_secs(1);
+        Self { shown_from: std::io::stderr().is_terminal().then_some(shown_from), bar: None }
+    }
+
+    pub(crate) fn hidden() -> Self {
+        Self { shown_from: None, bar: None }
+    }
+
+    /// Shows the number of flows, and the time that is left.
+    pub(crate) fn show(&mut self, flows: u64, left: Option<Duration>) {
+        if self.shown_from.is_none_or(|from| Instant::now() < from) {
+            return;
+        }
+        let seconds = left.and_then(|left| i64::try_from(left.as_secs()).ok());
+        let left = seconds.map(|seconds| format!(", {} left", format_duration(seconds)));
+        let bar = self.bar.get_or_insert_with(|| {
+            let bar = ProgressBar::new_spinner();
+            bar.set_draw_target(ProgressDrawTarget::stderr_with_hz(4));
+            bar
+        });
+        bar.set_message(format!("flows: {flows}{}", left.unwrap_or_default()));
+        bar.tick();
+    }
+
+    /// Prints a line above it.
+    pub(crate) fn report(&self, text: &str) {
+        match &self.bar {
+            Some(bar) => bar.suspend(|| report(text)),
+            None => report(text),
+        }
+    }
+
+    /// Removes it until it is shown again.
+    pub(crate) fn clear(&mut self) {
+        if let Some(bar) = self.bar.take() {
+            bar.finish_and_clear();
+        }
+    }
+}
+
+impl Drop for Spinner {
+    fn drop(&mut self) {
+        self.clear();
+    }
 }
 
 // === impl Bar ===

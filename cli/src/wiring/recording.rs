@@ -9,6 +9,7 @@ use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::all_denials;
 use netenf_api::Backend;
+use netenf_client::Connection;
 use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
@@ -168,11 +169,29 @@ impl Recording {
 
     /// Reads the cluster's objects.
     pub(crate) fn index(&self) -> Result<Arc<Index>, CommandError> {
-        let rules = LabelRules::new(&self.ignore_labels, &self.selector_labels);
+        self.index_of(None, None)
+    }
+
+    /// Reads the objects of `--cluster-state`, or without it those of `cluster`: in `namespace` if
+    /// the user may not list all.
+    pub(crate) fn index_of(
+        &self,
+        cluster: Option<&Connection>,
+        namespace: Option<&str>,
+    ) -> Result<Arc<Index>, CommandError> {
         let mut objects = ClusterObjects::default();
-        objects.index = Index::default().with_label_rules(rules);
-        objects.load(request(&self.state, None, None))?;
+        objects.index = Index::default().with_label_rules(self.label_rules());
+        objects.load(request(&self.state, cluster, namespace))?;
         Ok(Arc::new(into_index(objects, &crate::output::Reporter::default())))
+    }
+
+    pub(super) fn label_rules(&self) -> LabelRules {
+        LabelRules::new(&self.ignore_labels, &self.selector_labels)
+    }
+
+    /// Whether the record is a flow outside the selected period.
+    pub(super) fn leaves_out(&self, record: &Record) -> bool {
+        self.period.leaves_out(record)
     }
 
     /// Feeds the recording to a learner. `customize` may change the learner's configuration. Fails
@@ -183,29 +202,55 @@ impl Recording {
         index: &Arc<Index>,
         customize: impl Fn(Config) -> Result<Config, CommandError>,
     ) -> Result<ReadRecording, CommandError> {
-        let configure = |backend| {
-            if let Some(session) = session {
-                session.require_backend(backend)?;
-            }
-            customize(Config {
-                backend: capabilities(backend),
-                cluster_domain: index.cluster_domain().into(),
-                compat: self.compat(index),
-                ..Config::default()
-            })
-        };
         feed(
             &mut self.input.replay()?,
-            |provider| {
-                match backend(self.backend, provider) {
-Backend::Istio if provider != Provider::Ztunnel && index.istiod_namespaces().is_empty() => Err(CommandError::usage("--backend istio needs mesh identities, and these flows have none").with_hint("add --cluster-state with the pods and istiod, to take them from service accounts")),
-backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
-}
-            },
-            configure,
+            |provider| self.backend_for(provider, index),
+            |backend| customize(self.config(session, index, backend)?),
             index,
             self.period,
         )
+    }
+
+    /// A learner for the flows of Hubble Relay or Goldmane, as [`Self::learn`] would create it.
+    pub(crate) fn live_learner(
+        &self,
+        session: Option<&Session>,
+        index: &Arc<Index>,
+        customize: impl Fn(Config) -> Result<Config, CommandError>,
+    ) -> Result<Learner<Arc<Index>>, CommandError> {
+        let config = self.config(session, index, self.backend_for(Provider::Hubble, index)?)?;
+        Ok(Learner::new(customize(config)?, Arc::clone(index)))
+    }
+
+    fn backend_for(&self, provider: Provider, index: &Index) -> Result<Backend, CommandError> {
+        let backend = backend(self.backend, provider);
+        let has_identities = provider == Provider::Ztunnel || !index.istiod_namespaces().is_empty();
+        if backend == Backend::Istio && !has_identities {
+            return Err(CommandError::usage(
+                "--backend istio needs mesh identities, and these flows have none",
+            )
+            .with_hint(
+                "add --cluster-state with the pods and istiod, to take them from service accounts",
+            ));
+        }
+        Ok(backend)
+    }
+
+    fn config(
+        &self,
+        session: Option<&Session>,
+        index: &Index,
+        backend: Backend,
+    ) -> Result<Config, CommandError> {
+        if let Some(session) = session {
+            session.require_backend(backend)?;
+        }
+        Ok(Config {
+            backend: capabilities(backend),
+            cluster_domain: index.cluster_domain().into(),
+            compat: self.compat(index),
+            ..Config::default()
+        })
     }
 
     /// Whether rules are adapted to the Amazon VPC CNI because it was found in the cluster, not
@@ -230,6 +275,10 @@ backend @ (Backend::Istio | Backend::Kubernetes) => Ok(backend),
 }
 
 impl Period {
+    fn leaves_out(self, record: &Record) -> bool {
+        matches!(record, Record::Flow(flow) if flow.time.is_some_and(|time| !self.contains(time)))
+    }
+
     fn contains(self, time: Timestamp) -> bool {
         match (self.since, self.until) {
             (Some(since), Some(until)) if until < since => time < until || since <= time,
@@ -266,8 +315,7 @@ fn feed(
     let mut bar = progress::Bar::new();
     let (mut times, mut left_out) = (FlowTimes::default(), 0);
     while let Some(item) = replay.next()? {
-        if matches!(&item.record, Record::Flow(flow) if flow.time.is_some_and(|time| !period.contains(time)))
-        {
+        if period.leaves_out(&item.record) {
             left_out += 1;
             continue;
         }
@@ -286,14 +334,7 @@ fn feed(
             require_objects(&item, index)?;
             require_one_cluster(&item, &mut cluster)?;
         }
-        observe(learner, &item.record);
-        if let Record::Flow(observation) = &item.record
-            && let Some(time) = observation.time
-        {
-            let second = time.0.div_euclid(1_000_000_000);
-            recorded.add_flow(second);
-            times.add(observation, second);
-        }
+        observe(learner, (&mut recorded, &mut times), &item.record);
         if bar.is_due() {
             bar.show(replay.progress());
         }
@@ -356,9 +397,21 @@ fn provider(record: &Record) -> Provider {
     }
 }
 
-fn observe(learner: &mut Learner<Arc<Index>>, record: &Record) {
+/// Adds a record to the learner, and the time of a flow to the recorded times.
+pub(super) fn observe(
+    learner: &mut Learner<Arc<Index>>,
+    (recorded, times): (&mut RecordedTime, &mut FlowTimes),
+    record: &Record,
+) {
     match record {
-        Record::Flow(observation) => learner.observe(observation),
+        Record::Flow(observation) => {
+            learner.observe(observation);
+            if let Some(time) = observation.time {
+                let second = time.0.div_euclid(1_000_000_000);
+                recorded.add_flow(second);
+                times.add(observation, second);
+            }
+        }
         Record::Lost(lost) => learner.add_loss(lost),
         Record::NodeStatus(status) => learner.update_nodes(status),
     }

@@ -78,6 +78,11 @@ impl WatchArgs {
         self.watch || self.watch_only
     }
 
+    /// Whether the command prints the list before the changes.
+    pub(crate) fn has_list(self) -> bool {
+        !self.watch_only
+    }
+
     /// Passes the first list to `check`, and then each change to `print` once, until the program
     /// is ended.
     pub(crate) fn follow(

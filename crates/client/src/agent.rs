@@ -2,7 +2,6 @@
 
 mod flow_stream;
 mod leader;
-mod prerequisites;
 mod rollout;
 mod seen_flows;
 mod service;

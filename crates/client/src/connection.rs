@@ -142,7 +142,8 @@ impl Connection {
         self.0.transport.server_time().unwrap_or_else(jiff::Timestamp::now)
     }
 
-    pub(crate) fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
+    /// Runs a future that uses this connection.
+    pub fn block_on<T>(&self, future: impl Future<Output = T>) -> T {
         self.0.runtime.block_on(future)
     }
 

@@ -12,6 +12,7 @@ mod objects;
 mod resource;
 mod retry;
 mod runtime;
+mod service;
 mod store;
 mod watch;
 

@@ -11,6 +11,7 @@
 //!   content, never by their time, so a wrong clock cannot hide a new flow.
 //! - Without an overlap, the missing time is delivered as an interruption.
 
+mod backlog;
 pub(crate) mod client;
 pub(crate) mod connection;
 pub mod goldmane;
@@ -22,6 +23,7 @@ mod position;
 mod raw_codec;
 mod target;
 
+pub use backlog::Backlog;
 pub use output::{Counts, Failure, FailureKind, Output, State};
 pub use position::Start;
-pub use target::{HostPort, Target};
+pub use target::{HostPort, Target, Tunnel};

@@ -9,7 +9,7 @@ use std::process::Command;
 use std::time::Instant;
 
 use futures_util::{StreamExt as _, stream};
-use netenf_testkit::benchmark::{self, grouped, median, scaled, table};
+use netenf_testkit::benchmark::{self, at_most, grouped, median, scaled, table, targets};
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::generate::{self, GeneratedCluster, RecordingFormat, Traffic};
 use netenf_testkit::goldmane::{Call, Goldmane, WINDOW_SECONDS, Window, window_start};
@@ -25,6 +25,7 @@ use tonic::transport::{Certificate, Channel, ClientTlsConfig, Identity};
 use tonic_prost::ProstCodec;
 
 use super::api::{Api, GROUP, RUNTIME, await_eq, await_that, elements};
+use super::port_forward::expose;
 use super::scenario::provider;
 use super::source::provider_with_tls;
 use crate::agent::{Agent, account};
@@ -33,6 +34,9 @@ use crate::scale::usage::Usage;
 use crate::scale::workloads;
 
 const RUNS: usize = 3;
+
+const OBSERVE: &str = "`hubble observe -o jsonpb`";
+const PLUGIN: &str = "plugin, `learn --from-cluster`";
 
 /// Nearly all that the largest ring buffer holds.
 const HUBBLE_FLOWS: usize = 65_000;
@@ -64,6 +68,7 @@ fn figures() {
     node.send(&lines(RecordingFormat::Hubble, scaled(HUBBLE_FLOWS) as u64)).unwrap();
     let (pki, windows, requests) = (Pki::create().unwrap(), windows(), requests());
 
+    let _forwarded = expose(&cluster.api, "kube-system/hubble-relay", 80, node.address());
     let cilium = provider("cilium", node.address());
     let istio = provider_with_tls("istio", "127.0.0.1:0", &pki.server());
     let program = Agent::program();
@@ -74,7 +79,19 @@ fn figures() {
         if let Some(release) = Agent::compared_program() {
             runs.push(("agent of the release, Hubble", read_hubble(&release)));
         }
-        runs.push(("`hubble observe -o jsonpb`", observe(node)));
+        runs.push((
+            PLUGIN,
+            run_plugin(
+                plane.admin(),
+                "learn --from-cluster -A",
+                "kind: WorkloadNetworkPolicyProposal",
+            ),
+        ));
+        runs.push((
+            "plugin, `flows -o json`",
+            run_plugin(plane.admin(), "flows -A -o json", "observation"),
+        ));
+        runs.push((OBSERVE, observe(node)));
         runs.push(("agent, Goldmane stand-in", cluster.run_goldmane(&pki, &windows)));
         let send = |agent: &Agent| export(&agent.address("otlp"), &pki, &requests);
         runs.push((
@@ -88,10 +105,15 @@ fn figures() {
     let rows = rounds[0].iter().enumerate().map(|(index, (name, _))| {
         row_of_medians(name, &rounds.iter().map(|round| &round[index].1).collect::<Vec<_>>())
     });
-    benchmark::publish(&table(
-        "client | flows | wall s | flows/s | CPU µs per flow | flows per CPU s | peak memory MB",
-        rows,
-    ));
+    let processor = |client: &str| {
+        let runs = rounds.iter().flatten().filter(|(name, _)| *name == client);
+        median(runs.map(|(_, run)| run.processor))
+    };
+    let share = 100.0 * processor(PLUGIN) / processor(OBSERVE);
+    let header =
+        "client | flows | wall s | flows/s | CPU µs per flow | flows per CPU s | peak memory MB";
+    let target = at_most("CPU time of the plugin's `learn`: % of `hubble observe`", share, 33.3);
+    benchmark::publish(&(table(header, rows) + &targets([target])));
 }
 
 // === impl Cluster ===
@@ -140,19 +162,38 @@ impl Cluster {
 }
 
 fn observe(node: &Node) -> Run {
-    let (hubble, printed) = (node.observe(), tempfile::NamedTempFile::new().unwrap());
+    let (run, printed, _) = measure(node.observe().arg("--all"));
+    assert_eq!(printed.lines().count(), scaled(HUBBLE_FLOWS));
+    run
+}
+
+/// Measures the plugin without an agent, whose output has to contain `part`.
+fn run_plugin(client: &Client, words: &str, part: &str) -> Run {
+    let (run, printed, report) = measure(&client.plugin(words));
+    let flows = scaled(HUBBLE_FLOWS);
+    let has_all =
+        report.contains(&format!("{flows} flows received")) || printed.lines().count() == flows;
+    assert!(has_all && printed.contains(part), "{report}");
+    run
+}
+
+/// Runs a client of Hubble. Also returns its standard output and standard error.
+fn measure(client: &Command) -> (Run, String, String) {
+    let printed = tempfile::NamedTempFile::new().unwrap();
     let mut command = Command::new("/usr/bin/time");
     command.env_clear().args(["--format=%e %U %S %M", "taskset", "--cpu-list", "0"]);
-    command.arg(hubble.get_program()).args(hubble.get_args()).arg("--all");
+    command.envs(client.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    command.arg(client.get_program()).args(client.get_args());
     let output = command.stdout(File::create(&printed).unwrap()).output().unwrap();
     let report = String::from_utf8(output.stderr).unwrap();
-    let count = fs::read_to_string(printed).unwrap().lines().count();
-    assert_eq!(count, scaled(HUBBLE_FLOWS), "{report}");
+    assert!(output.status.success(), "{report}");
     let numbers = report.lines().last().unwrap().split(' ').map(|number| number.parse().unwrap());
     let [wall, user, system, kilobytes] = numbers.collect::<Vec<f64>>()[..] else {
         panic!("{report}")
     };
-    Run { flows: count as f64, wall, processor: user + system, memory: kilobytes / 1024.0 }
+    let flows = scaled(HUBBLE_FLOWS) as f64;
+    let run = Run { flows, wall, processor: user + system, memory: kilobytes / 1024.0 };
+    (run, fs::read_to_string(printed).unwrap(), report)
 }
 
 fn export(address: &str, pki: &Pki, requests: &[Bytes]) {

@@ -1,5 +1,6 @@
-//! Reads records from a recording or from the agent, so that both are filtered and printed alike.
+//! Reads records from a recording, the agent or a server of flows, so that all are filtered and printed alike.
 
+use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use netenf_analysis::flow::find_denying_policy;
@@ -15,20 +16,30 @@ use netenf_proto::netenf::v1;
 use super::filter::Filter;
 use crate::error::CommandError;
 use crate::output::{escaped, report};
+use crate::wiring::direct_flows::{DirectSource, Event, Extent};
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::recording_report;
 
 /// Where flows come from.
 pub(super) enum Source {
-    /// A recording, with the objects and their policies if there are any.
-    Recording(Box<Replay>, Option<(Arc<Index>, Monitor)>),
+    Recording(Box<Replay>, Policies),
     Agent(FlowStream, Interrupt),
+    /// Hubble Relay or Goldmane.
+    Direct {
+        source: Box<DirectSource>,
+        extent: Extent,
+        interrupt: Interrupt,
+        policies: Policies,
+    },
 }
+
+/// The objects and their policies, if there are any.
+pub(super) struct Policies(Option<(Arc<Index>, Monitor)>);
 
 /// What a source delivers.
 #[derive(Clone, Copy)]
 pub(super) enum Item<'a> {
-    /// A record, its JSON, and the rule that denies it.
+    /// A record, its JSON unless it came from a server of flows, and the rule that denies it.
     Record(&'a Record, &'a [u8], Option<&'a str>),
     /// All earlier flows are delivered. The next ones arrive as they happen.
     Live,
@@ -39,9 +50,17 @@ pub(super) enum Item<'a> {
 impl Source {
     /// A recording whose denials get their policies from `index`, unless they name one.
     pub(super) fn recording(replay: Replay, index: &Arc<Index>) -> Self {
-        let has_policies = index.policies().next().is_some() || !index.plugin_policies().is_empty();
-        let policies = has_policies.then(|| (Arc::clone(index), Monitor::new(index, &[])));
-        Self::Recording(Box::new(replay), policies)
+        Self::Recording(Box::new(replay), Policies::of(index))
+    }
+
+    /// A server of flows, whose denials get their policies likewise.
+    pub(super) fn direct(
+        source: DirectSource,
+        extent: Extent,
+        interrupt: Interrupt,
+        index: &Arc<Index>,
+    ) -> Self {
+        Self::Direct { source: Box::new(source), extent, interrupt, policies: Policies::of(index) }
     }
 
     /// Passes items to `visit` while it returns true.
@@ -53,14 +72,7 @@ impl Source {
         match self {
             Self::Recording(replay, policies) => {
                 while let Some(mut item) = replay.next()? {
-                    let mut rule = None;
-                    if let (Record::Flow(flow), Some((index, monitor))) =
-                        (&mut item.record, &policies)
-                        && let Some(by) = find_denying_policy(index, monitor, flow)
-                    {
-                        flow.denied_by = Some(by.policy.into());
-                        rule = by.rule.map(|rule| format!("rule {}", rule.index));
-                    }
+                    let rule = policies.name_denying(&mut item.record);
                     if !visit(Item::Record(&item.record, item.raw, rule.as_deref()))? {
                         break;
                     }
@@ -69,6 +81,23 @@ impl Source {
             }
             Self::Agent(stream, interrupt) => {
                 read_agent(stream.take_while(|_| !interrupt.is_caught()), filter, visit)
+            }
+            Self::Direct { source, extent, interrupt, policies } => {
+                let mut is_live = false;
+                source.read(*extent, interrupt, |event| {
+                    let wants_more = match event {
+                        Event::Record(record) => visit_live(record, policies, filter, &mut visit)?,
+                        Event::CaughtUp => {
+                            is_live = true;
+                            let wants_more = visit(Item::Live)?;
+                            report_following(filter);
+                            wants_more
+                        }
+                        Event::Tick => !(is_live && filter.has_expired()),
+                        Event::Gap(_) | Event::Unreadable => true,
+                    };
+                    Ok(if wants_more { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+                })
             }
         }
     }
@@ -79,6 +108,44 @@ impl Source {
             recording_report::report_unreadable(replay.summary());
         }
     }
+}
+
+// === impl Policies ===
+
+impl Policies {
+    fn of(index: &Arc<Index>) -> Self {
+        let has_policies = index.policies().next().is_some() || !index.plugin_policies().is_empty();
+        Self(has_policies.then(|| (Arc::clone(index), Monitor::new(index, &[]))))
+    }
+
+    /// Names the policy in a denied flow, and returns its rule.
+    fn name_denying(&self, record: &mut Record) -> Option<String> {
+        let (Record::Flow(flow), Some((index, monitor))) = (record, &self.0) else { return None };
+        let by = find_denying_policy(index, monitor, flow)?;
+        flow.denied_by = Some(by.policy.into());
+        by.rule.map(|rule| format!("rule {}", rule.index))
+    }
+}
+
+fn visit_live(
+    record: &mut Record,
+    policies: &Policies,
+    filter: &Filter,
+    visit: &mut impl FnMut(Item<'_>) -> Result<bool, CommandError>,
+) -> Result<bool, CommandError> {
+    let rule = policies.name_denying(record);
+    match &*record {
+        Record::Flow(_) => visit(Item::Record(record, &[], rule.as_deref())),
+        Record::Lost(lost) if filter.matches_time(lost.time) => {
+            warn_of_loss(lost.count, lost.node.as_deref(), &lost.origin);
+            visit(Item::Record(record, netenf::encode_loss(lost.clone()).as_bytes(), None))
+        }
+        Record::Lost(_) | Record::NodeStatus(_) => Ok(true),
+    }
+}
+
+fn report_following(filter: &Filter) {
+    report(&escaped(&format!("following flows in {}; Ctrl-C stops", filter.scope())));
 }
 
 fn read_agent(
@@ -106,8 +173,11 @@ fn read_agent(
             },
             FlowEvent::Connected => {
                 let wants_more = visit(Item::Live)?;
-                let start = format!("following flows in {}; Ctrl-C stops", filter.scope());
-                report(&escaped(if is_live { "reconnected" } else { &start }));
+                if is_live {
+                    report("reconnected");
+                } else {
+                    report_following(filter);
+                }
                 is_live = true;
                 wants_more
             }
@@ -159,13 +229,7 @@ fn report_loss(loss: &v1::Loss, filter: &Filter) -> Option<LostEvents> {
         return None;
     }
     let node = Some(loss.node.as_str()).filter(|node| !node.is_empty());
-    let what = match loss.count {
-        0 => "flows may be missing".to_owned(),
-        1 => "1 flow was lost".to_owned(),
-        count => format!("{count} flows were lost"),
-    };
-    let place = node.map(|node| format!(" on node {node}")).unwrap_or_default();
-    report(&escaped(&format!("warning: {what}{place}: {}", loss.reason)));
+    warn_of_loss(loss.count, node, &loss.reason);
     // In a recording, a loss implies the backend of NetworkPolicies.
     (loss.count > 0 && loss.provider() != v1::Provider::Istio).then(|| LostEvents {
         count: loss.count,
@@ -173,4 +237,14 @@ fn report_loss(loss: &v1::Loss, filter: &Filter) -> Option<LostEvents> {
         node: node.map(Into::into),
         time,
     })
+}
+
+fn warn_of_loss(count: u64, node: Option<&str>, reason: &str) {
+    let what = match count {
+        0 => "flows may be missing".to_owned(),
+        1 => "1 flow was lost".to_owned(),
+        count => format!("{count} flows were lost"),
+    };
+    let place = node.map(|node| format!(" on node {node}")).unwrap_or_default();
+    report(&escaped(&format!("warning: {what}{place}: {reason}")));
 }

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use netenf_analysis::endpoint::parse_workload;
 use netenf_api::Direction;
-use netenf_client::WatchEvent;
+use netenf_client::{Connection, WatchEvent};
 use netenf_learn::{Limits, PeerType, Workload};
 use netenf_proposals::advice;
 use netenf_proposals::text::{Advice, Command, Subcommand};
@@ -21,7 +21,6 @@ use crate::output::{self, escaped, pluralize, print, report, report_advice};
 use crate::wiring::agent_status::AgentStatus;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::learning_window::LearningWindow;
-use crate::wiring::live_flows;
 use crate::wiring::session::{LearnTotals, Session};
 use crate::wiring::watch::watch_and_report;
 
@@ -34,11 +33,14 @@ struct Learned<'a> {
     objects: BTreeMap<ResourceKey, Resource>,
 }
 
-pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+pub(super) fn run(
+    mut global: GlobalArgs,
+    cluster: &Connection,
+    args: &Args,
+) -> Result<Exit, CommandError> {
     reject_recording_flags(args)?;
-    let (mut global, cluster) = live_flows::connect(global, "learn")?;
     let workloads = select_workloads(&mut global, &args.workloads)?;
-    let mut agent = AgentStatus::read(&global, &cluster)?;
+    let mut agent = AgentStatus::read(&global, cluster)?;
     if let Some(error) = agent.absence() {
         return Err(CommandError::from(error.clone())
             .with_hint("to learn from a recording, give --input-file FILE"));
@@ -47,7 +49,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.watch || args.duration.is_some() {
         agent.lines().iter().take(1).for_each(|source| report(&escaped(source)));
         learned.follow()?;
-        agent = AgentStatus::read(&global, &cluster)?;
+        agent = AgentStatus::read(&global, cluster)?;
     } else {
         let session = Session::open_namespace(&global)?;
         learned.replace(session.listing().objects.iter().map(|it| it.object.clone()))?;
@@ -57,7 +59,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 }
 
 /// The agent has its own settings, so these flags would have no effect.
-fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
+pub(super) fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
     let flags = [
         ("--exclude-namespace", !args.exclude_namespace.is_empty()),
         ("--exclude-workload", !args.exclude_workload.is_empty()),
@@ -67,13 +69,15 @@ fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
         ("--max-peers", args.max_rules != Limits::default().peers),
         ("--max-ports", args.max_ports != Limits::default().ports),
         ("--ambient-probe-prefix", args.ambient_probe_prefix != 128),
+        ("--since", args.since.is_some()),
+        ("--until", args.until.is_some()),
         ("--fresh", args.fresh),
     ];
     let given =
         flags.into_iter().chain(args.recording.given_flags()).find(|(_, is_given)| *is_given);
     let Some((flag, _)) = given else { return Ok(()) };
     Err(CommandError::usage(format!("learn {flag} needs a recording"))
-        .with_hint("give --input-file FILE; in a cluster, the values of the Helm chart set how the agent learns"))
+        .with_hint("give --input-file FILE or --from-cluster; the values of the Helm chart set how the agent learns"))
 }
 
 /// Parses the workloads, and selects the namespace that holds them.

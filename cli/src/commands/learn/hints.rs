@@ -68,6 +68,16 @@ impl Args {
                  {} > state.yaml\n      and learn again with --cluster-state state.yaml{learn_again}",
                 wiring::GetState
             ));
+        } else if let Some(pod) =
+            unknown_pods.first().filter(|_| !self.recording.state.has_files() && !index.is_empty())
+        {
+            report(&escaped(&format!(
+                "hint: the cluster no longer has {} of these flows, such as {}/pod/{}; \
+                 learn with --for while they run",
+                output::pluralize(unknown_pods.len(), "pod"),
+                pod.namespace,
+                pod.name
+            )));
         } else if let Some(pod) = unknown_pods.first().filter(|_| !index.is_empty()) {
             report(&escaped(&format!(
                 "hint: --cluster-state lacks {} of this recording, such as {}/pod/{}; \

@@ -1,7 +1,7 @@
 //! `violations --watch`: prints violations when they are new, and when they happen again.
 
 use netenf_analysis::violation_list::{ListedViolation, stored_violations};
-use netenf_api::GROUP;
+use netenf_api::{GROUP, Violation};
 use netenf_store::Stored;
 
 use super::{Args, Format, as_json};
@@ -23,12 +23,7 @@ impl Args {
             return Err(CommandError::usage("--watch cannot follow a recording")
                 .with_hint("run the command without --input-file, or without --watch"));
         }
-        report(&escaped(&match global.selected_namespace() {
-            Some(namespace) => {
-                format!("watching violations in namespace {namespace}; -A watches all, Ctrl-C ends")
-            }
-            None => "watching violations in all namespaces; Ctrl-C ends".to_owned(),
-        }));
+        report_start(global);
         let all_namespaces = global.all_namespaces || may_watch_all(global)?;
         let watched = GlobalArgs { all_namespaces, ..global.clone() };
         let check = |objects: &[Stored]| self.selection.check_names(objects, scope);
@@ -37,21 +32,40 @@ impl Args {
             let mut entries = changed(update);
             entries
                 .retain(|it| is_selected(it) && (self.acknowledged || it.acknowledged.is_none()));
-            let list = as_json(&entries, &[]);
-            let items = list["items"].as_array().into_iter().flatten();
-            print(&match self.output {
-                Format::Table | Format::Wide => {
-                    Ok(self.table(global, &entries, &[]).next_rows(!self.no_headers, &mut widths))
-                }
-                Format::Json => items.map(output::json_line).collect(),
-                Format::Yaml => items
-                    .map(|item| Ok(output::yaml_value(item)? + output::YAML_SEPARATOR))
-                    .collect(),
-                Format::Name => self.text(global, &entries, &[]),
-            }?)
+            self.print_changes(global, (&entries, &[]), &mut widths)
         })?;
         Ok(Exit::Done)
     }
+
+    /// Prints violations and drops after earlier ones, whose columns have `widths`.
+    pub(super) fn print_changes(
+        &self,
+        global: &GlobalArgs,
+        (entries, drops): (&[ListedViolation<'_>], &[Violation]),
+        widths: &mut Vec<usize>,
+    ) -> Result<(), CommandError> {
+        let list = as_json(entries, drops);
+        let items = list["items"].as_array().into_iter().flatten();
+        print(&match self.output {
+            Format::Table | Format::Wide => {
+                Ok(self.table(global, entries, drops).next_rows(!self.no_headers, widths))
+            }
+            Format::Json => items.map(output::json_line).collect(),
+            Format::Yaml => {
+                items.map(|item| Ok(output::yaml_value(item)? + output::YAML_SEPARATOR)).collect()
+            }
+            Format::Name => self.text(global, entries, drops),
+        }?)
+    }
+}
+
+pub(super) fn report_start(global: &GlobalArgs) {
+    report(&escaped(&match global.selected_namespace() {
+        Some(namespace) => {
+            format!("watching violations in namespace {namespace}; -A watches all, Ctrl-C ends")
+        }
+        None => "watching violations in all namespaces; Ctrl-C ends".to_owned(),
+    }));
 }
 
 /// Policies of other namespaces have violations by workloads of the selected one.

@@ -27,7 +27,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::output::Failure;
 use super::output::FailureKind::{Certificate, Protocol, Unreachable};
 use super::raw_codec::RawCodec;
-use super::target::{HostPort, Target};
+use super::target::{HostPort, Socket, Target};
 
 /// The time limit of connecting, and of a ping.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -65,15 +65,31 @@ impl Connection {
         target: &Target,
         tls: Option<Arc<ClientConfig>>,
     ) -> Result<Self, Failure> {
-        timeout(TIMEOUT, Self::connect(target, tls)).await.map_err(|_| no_answer())?
+        // A tunnel has its own time limits.
+        let tunnel = match &target.tunnel {
+            Some(tunnel) => Some(tunnel.open().await),
+            None => None,
+        };
+        let tunnel =
+            tunnel.transpose().map_err(|cause| Failure::new(Unreachable, cause, CHECK_NETWORK))?;
+        timeout(TIMEOUT, Self::connect(target, tunnel, tls)).await.map_err(|_| no_answer())?
     }
 
-    async fn connect(target: &Target, tls: Option<Arc<ClientConfig>>) -> Result<Self, Failure> {
+    async fn connect(
+        target: &Target,
+        tunnel: Option<Box<dyn Socket>>,
+        tls: Option<Arc<ClientConfig>>,
+    ) -> Result<Self, Failure> {
         let HostPort { host, port } = &target.address;
-        let socket = TcpStream::connect((&*host.to_str(), *port))
-            .await
-            .and_then(|socket| socket.set_nodelay(true).map(|()| socket))
-            .map_err(|error| Failure::new(Unreachable, error, CHECK_NETWORK))?;
+        let socket = match tunnel {
+            Some(socket) => socket,
+            None => Box::new(
+                TcpStream::connect((&*host.to_str(), *port))
+                    .await
+                    .and_then(|socket| socket.set_nodelay(true).map(|()| socket))
+                    .map_err(|error| Failure::new(Unreachable, error, CHECK_NETWORK))?,
+            ),
+        };
         let Some(tls) = tls else {
             let fix = "if it needs TLS, set --provider-tls-cert-dir or --provider-tls-cert-secret; \
                        otherwise check --provider-endpoint";
@@ -177,14 +193,14 @@ impl Connection {
 /// Runs the TLS handshake. In TLS 1.3 a server refuses the client's certificate only after it, so
 /// this also waits for the server's first bytes.
 async fn secure(
-    socket: TcpStream,
+    socket: Box<dyn Socket>,
     name: ServerName<'static>,
     tls: Arc<ClientConfig>,
-) -> Result<TlsStream<TcpStream>, Failure> {
+) -> Result<TlsStream<Box<dyn Socket>>, Failure> {
     let handshake = TlsConnector::from(tls).connect(name, socket).await;
     let mut socket = handshake.map_err(|error| handshake_failure(&error))?;
     if let Ok(Err(error)) = timeout(GREETING_TIMEOUT, socket.fill_buf()).await {
-        let cause = format!("the server refused the agent after the TLS handshake: {error}");
+        let cause = format!("the server refused the client after the TLS handshake: {error}");
         return Err(Failure::new(Certificate, cause, CHECK_CLIENT_CERTIFICATE));
     }
     Ok(socket)

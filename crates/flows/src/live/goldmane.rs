@@ -11,7 +11,7 @@ use std::pin::pin;
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use netenf_learn::Timestamp;
+use netenf_learn::{Interruption, Timestamp};
 use netenf_proto::goldmane::{
     Flow, FlowListRequest, FlowListResult, FlowResult, FlowStreamRequest,
 };
@@ -19,6 +19,7 @@ use prost::Message;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tonic::{Code, Status, Streaming};
 
+use super::backlog::Backlog;
 use super::client::{self, StreamReader};
 use super::connection::Connection;
 use super::intake::{SeenRecords, correct_time};
@@ -55,10 +56,21 @@ struct Reader<'a> {
     position: Position,
     start: Start,
     was_connected: bool,
+    /// Until it is delivered.
+    backlog: Option<Backlog>,
 }
 
 /// Delivers the flows of `target` until the receiver of `output` is closed.
 pub async fn follow(target: Target, start: Start, output: &Output) {
+    run(target, start, None, output).await;
+}
+
+/// Delivers the flows that `target` holds, and then new ones if `backlog` asks for them.
+pub async fn read(target: Target, backlog: Backlog, output: &Output) {
+    run(target, Start::Oldest, Some(backlog), output).await;
+}
+
+async fn run(target: Target, start: Start, backlog: Option<Backlog>, output: &Output) {
     let (decoder, seen) = (Decoder::default(), SeenRecords::default());
     let reader = Reader {
         output,
@@ -67,6 +79,7 @@ pub async fn follow(target: Target, start: Start, output: &Output) {
         position: Position::new(start),
         start,
         was_connected: false,
+        backlog,
     };
     client::run(reader, target, output).await;
 }
@@ -81,7 +94,14 @@ impl StreamReader for Reader<'_> {
     async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
         let now = SystemTime::now().into();
         let (mut since, now) = (seconds(self.position.open(now)), seconds(now));
-        if std::mem::replace(&mut self.was_connected, true) {
+        let was_connected = std::mem::replace(&mut self.was_connected, true);
+        if let Some(backlog) = self.backlog.clone() {
+            let next = self.read_backlog(connection, &backlog).await?;
+            self.backlog = None;
+            backlog.finish().await;
+            return self.read_stream(connection, next).await;
+        }
+        if was_connected {
             // A restarted Goldmane is empty until the nodes send their last flows again, and does
             // not stream what they add to past windows.
             let next = self.read_past(connection, since).await?;
@@ -96,6 +116,33 @@ impl StreamReader for Reader<'_> {
 }
 
 impl Reader<'_> {
+    /// Delivers all windows that the server has. Returns where a stream has to start.
+    async fn read_backlog(
+        &mut self,
+        connection: &Connection,
+        backlog: &Backlog,
+    ) -> Result<i64, Status> {
+        let now = seconds(backlog.until);
+        let first = first_window(connection, now - HISTORY).await?;
+        self.output.set_state(State::Streaming);
+        let Some(mut start) = first else { return Ok(now - INCOMPLETE) };
+        // A stream has the latest windows with higher counts, and a flow is delivered only once.
+        let end = if backlog.is_followed { now - 2 * WINDOW } else { now + WINDOW };
+        loop {
+            start = self.read_windows(connection, start, end).await?;
+            if start + WINDOW > end {
+                return Ok(start - INCOMPLETE);
+            }
+            let [since, until] = [start, start + WINDOW].map(Timestamp::from_seconds);
+            self.output.reserve(1).await(Delivery::Interruption(Interruption {
+                node: None,
+                since,
+                until,
+            }));
+            start += WINDOW;
+        }
+    }
+
     /// Delivers the complete windows after `since`. Returns where the stream has to start.
     async fn read_past(&mut self, connection: &Connection, since: i64) -> Result<i64, Status> {
         let now = seconds(SystemTime::now().into());

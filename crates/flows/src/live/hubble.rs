@@ -2,14 +2,17 @@
 
 use std::convert::Infallible;
 use std::pin::pin;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
+use bytes::Bytes;
 use netenf_learn::{NodeState, Timestamp};
 use netenf_proto::flow::{EventTypeFilter, FlowFilter};
 use netenf_proto::observer::{GetFlowsRequest, ServerStatusRequest, ServerStatusResponse};
 use prost_types::FieldMask;
-use tonic::Status;
+use tonic::{Status, Streaming};
 
+use super::backlog::Backlog;
 use super::client::{self, StreamReader};
 use super::connection::Connection;
 use super::intake::{SeenRecords, correct_time};
@@ -17,10 +20,12 @@ use super::output::{Output, State};
 use super::position::{Position, Start};
 use super::target::Target;
 use crate::hubble::Decoder;
-use crate::{Delivery, Record};
+use crate::{Delivery, Record, protobuf_timestamp};
 use node_recovery::NodeRecovery;
 
 mod node_recovery;
+
+const GET_FLOWS: &str = "/observer.Observer/GetFlows";
 
 /// The types of Cilium's monitor events that report no connection: debug messages, debug captures,
 /// and system calls on sockets.
@@ -38,16 +43,28 @@ struct Reader<'a> {
     seen: SeenRecords,
     position: Position,
     recovery: NodeRecovery,
+    /// Until it is delivered.
+    backlog: Option<Backlog>,
 }
 
 /// Delivers the flows of `target` until the receiver of `output` is closed.
 pub async fn follow(target: Target, start: Start, output: &Output) {
+    run(target, start, None, output).await;
+}
+
+/// Delivers the flows that `target` holds, and then new ones if `backlog` asks for them.
+pub async fn read(target: Target, backlog: Backlog, output: &Output) {
+    run(target, Start::Oldest, Some(backlog), output).await;
+}
+
+async fn run(target: Target, start: Start, backlog: Option<Backlog>, output: &Output) {
     let reader = Reader {
         output,
         decoder: Decoder::default(),
         seen: SeenRecords::default(),
         position: Position::new(start),
         recovery: NodeRecovery::default(),
+        backlog,
     };
     Box::pin(client::run(reader, target, output)).await;
 }
@@ -60,10 +77,15 @@ impl StreamReader for Reader<'_> {
         "set --provider-endpoint to Hubble Relay, and --provider-name to the cluster's provider";
 
     async fn read(&mut self, connection: &Connection) -> Result<Infallible, Status> {
+        if let Some(backlog) = self.backlog.clone() {
+            self.read_backlog(connection, backlog.until).await?;
+            self.backlog = None;
+            backlog.finish().await;
+        }
         let request = request(self.position.open(SystemTime::now().into()));
-        let mut opening = pin!(connection.stream("/observer.Observer/GetFlows", &request));
+        let mut opening = pin!(connection.stream(GET_FLOWS, &request));
         // A node without flows sends nothing, not even headers.
-        let mut stream = tokio::select! {
+        let stream = tokio::select! {
             stream = &mut opening => stream?,
             true = has_nodes(connection) => {
                 self.output.set_state(State::Streaming);
@@ -71,11 +93,36 @@ impl StreamReader for Reader<'_> {
             }
         };
         // Relay ends the stream without a cause when no node is left.
+        Err(no_nodes(self.read_stream(stream).await?.as_deref()))
+    }
+}
+
+impl Reader<'_> {
+    async fn read_backlog(
+        &mut self,
+        connection: &Connection,
+        until: Timestamp,
+    ) -> Result<(), Status> {
+        // After a failure, some nodes may have sent nothing yet, so it starts over.
+        self.position.open(SystemTime::now().into());
+        let until = Some(protobuf_timestamp(until));
+        let request = GetFlowsRequest { follow: false, until, ..request(Start::Oldest.time()) };
+        let node_error = self.read_stream(connection.stream(GET_FLOWS, &request).await?).await?;
+        if *self.output.state.borrow() != State::Streaming && !has_nodes(connection).await {
+            return Err(no_nodes(node_error.as_deref()));
+        }
+        self.output.set_state(State::Streaming);
+        Ok(())
+    }
+
+    /// Delivers a stream to its end. Returns the error of a node, if that was its last message.
+    async fn read_stream(
+        &mut self,
+        mut stream: Streaming<Bytes>,
+    ) -> Result<Option<Arc<str>>, Status> {
         let (mut is_streaming, mut node_error) = (false, None);
         loop {
-            let Some(message) = stream.message().await? else {
-                return Err(no_nodes(node_error.as_deref()));
-            };
+            let Some(message) = stream.message().await? else { return Ok(node_error) };
             match self.decoder.decode_message(&message) {
                 Ok(record) => {
                     if !is_streaming && shows_connected_node(&record) {
@@ -95,9 +142,7 @@ impl StreamReader for Reader<'_> {
             }
         }
     }
-}
 
-impl Reader<'_> {
     async fn deliver(&mut self, mut record: Record, message: &[u8]) {
         let mut send = self.output.reserve(MAX_DELIVERIES).await;
         let now = SystemTime::now().into();

@@ -141,6 +141,11 @@ impl Failure {
     pub fn new(kind: FailureKind, cause: impl fmt::Display, fix: &str) -> Self {
         Self { kind, message: format!("{cause}; {fix}") }
     }
+
+    /// The message without the fix, which is about the agent's flags.
+    pub fn cause(&self) -> &str {
+        self.message.split_once("; ").map_or(&self.message, |(cause, _)| cause)
+    }
 }
 
 impl From<TlsError> for Failure {

@@ -1,10 +1,13 @@
 //! The server that a client connects to.
 
 use std::fmt;
+use std::pin::Pin;
 use std::str::FromStr;
+use std::sync::Arc;
 
 use netenf_tls::CertificateStore;
 use rustls::pki_types::ServerName;
+use tokio::io::{AsyncRead, AsyncWrite};
 
 /// A server, and how the connection to it is secured.
 #[derive(Debug, Clone)]
@@ -15,13 +18,52 @@ pub struct Target {
     pub server_name: Option<ServerName<'static>>,
     /// The authorities and the client certificate; `None` turns TLS off.
     pub certificates: Option<CertificateStore>,
+    /// The way to it, if that is not TCP to the address.
+    pub tunnel: Option<Tunnel>,
 }
+
+/// Opens connections to a server, for example through a port-forward.
+#[derive(Clone)]
+pub struct Tunnel(Arc<dyn Fn() -> Opening + Send + Sync>);
+
+type Opening = Pin<Box<dyn Future<Output = Result<Box<dyn Socket>, String>> + Send>>;
+
+/// The bytes from and to a server.
+pub(super) trait Socket: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<S: AsyncRead + AsyncWrite + Unpin + Send> Socket for S {}
 
 /// A host name or an IP address, with a port.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HostPort {
     pub(super) host: ServerName<'static>,
     pub(super) port: u16,
+}
+
+// === impl Tunnel ===
+
+impl Tunnel {
+    /// A tunnel that calls `open` for each connection. Its error is the cause of the failure.
+    pub fn new<F, S>(open: impl Fn() -> F + Send + Sync + 'static) -> Self
+    where
+        F: Future<Output = Result<S, String>> + Send + 'static,
+        S: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        Self(Arc::new(move || {
+            let opening = open();
+            Box::pin(async move { Ok(Box::new(opening.await?) as Box<dyn Socket>) })
+        }))
+    }
+
+    pub(super) fn open(&self) -> Opening {
+        self.0()
+    }
+}
+
+impl fmt::Debug for Tunnel {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str("Tunnel")
+    }
 }
 
 // === impl HostPort ===

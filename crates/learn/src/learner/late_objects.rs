@@ -10,6 +10,19 @@ use crate::observation::{FlowEndpoint, ReportedIdentity};
 use crate::resolve::resolve;
 
 impl<D: ClusterLookup> Learner<D> {
+    /// The cluster's objects.
+    pub fn cluster(&self) -> &D {
+        &self.cluster
+    }
+
+    /// Lets `update` change or replace the cluster's objects, and resolves the unknown pods.
+    pub fn update_cluster<T>(&mut self, update: impl FnOnce(&mut D) -> T) -> T {
+        let result = update(&mut self.cluster);
+        self.identity_cache.clear();
+        self.resolve_unknown_pods();
+        result
+    }
+
     /// Gives the flows of pods that were unknown to their workloads. Call this before each snapshot
     /// if the cluster's objects change.
     pub fn resolve_unknown_pods(&mut self) {
