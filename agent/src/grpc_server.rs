@@ -22,14 +22,16 @@ use netenf_learn::{Config, Timestamp};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::controller_server::{Controller, ControllerServer};
 use netenf_proto::netenf::v1::{
-    ExplainRequest, ExplainResponse, ListCountsRequest, ListCountsResponse, ObjectCounts,
-    StatusRequest, StatusResponse, WatchFlowsRequest, WatchFlowsResponse,
+    ExplainRequest, ExplainResponse, ListCountsRequest, ListCountsResponse, ListDropsRequest,
+    ListDropsResponse, ObjectCounts, StatusRequest, StatusResponse, WatchFlowsRequest,
+    WatchFlowsResponse,
 };
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch as channel};
 use tokio_stream::wrappers::{ReceiverStream, TcpListenerStream};
 use tonic::transport::Server;
 use tonic::{Request, Response, Status};
 
+use crate::drops::SharedDrops;
 use crate::enforcement::Enforcement;
 use crate::flow_buffer::FlowBuffer;
 use crate::listen_address::LoopbackAddress;
@@ -69,6 +71,7 @@ const POLICY_LIFETIME: Duration = Duration::from_secs(1);
 pub(crate) struct Service {
     pub(crate) flow_buffer: FlowBuffer,
     pub(crate) status: SharedStatus,
+    pub(crate) drops: SharedDrops,
     pub(crate) index: Arc<RwLock<Index>>,
     pub(crate) cache: SharedObjectCache,
     pub(crate) config: Config,
@@ -163,6 +166,16 @@ impl Controller for LimitedService {
             counts: object.counts.0.iter().copied().collect(),
         });
         Ok(Response::new(ListCountsResponse { objects: objects.collect() }))
+    }
+
+    async fn list_drops(
+        &self,
+        _: Request<ListDropsRequest>,
+    ) -> Result<Response<ListDropsResponse>, Status> {
+        if !self.service.leadership.is_held() {
+            return Err(Status::unavailable("it is not the leader"));
+        }
+        Ok(Response::new(self.service.drops.to_response()))
     }
 
     async fn explain(

@@ -26,6 +26,7 @@ use tokio::task::{JoinError, JoinHandle, JoinSet};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use crate::clock::now;
+use crate::drops::{DropEvents, SharedDrops};
 use crate::flow_buffer::FlowBuffer;
 use crate::memory::MemoryLimit;
 use crate::object_cache::SharedObjectCache;
@@ -85,6 +86,9 @@ pub(crate) struct Learning {
     pub(crate) metrics: Metrics,
     pub(crate) flow_buffer: FlowBuffer,
     pub(crate) status: SharedStatus,
+    pub(crate) drops: SharedDrops,
+    /// `None` if no Events are written.
+    pub(crate) drop_events: Option<DropEvents>,
     /// Receives the state of the source.
     pub(crate) source_states: watch::Sender<State>,
     /// Receives the annotation for the Lease: the time until which everything is written.
@@ -127,6 +131,7 @@ impl Learning {
     ) {
         let source = self.source.lease_name();
         self.status.start_term();
+        self.drops.start_term();
         self.source_states.send_replace(State::Connecting);
         // Changes of an earlier term would be written beside the restored counts.
         self.cache.lock().pending = PendingChanges::new(None);

@@ -18,6 +18,7 @@ mod arguments;
 mod clock;
 mod compressed;
 mod controller;
+mod drops;
 mod duration;
 mod enforcement;
 mod export;

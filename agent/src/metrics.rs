@@ -32,7 +32,7 @@ pub(crate) struct Metrics {
     pub(crate) event: event::Metrics,
     /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `flows_repeated`,
     /// `source_up`, `source_failures`, `edges`, `verdict_differences`, `log_lines_ignored`,
-    /// `proposals_learned`, `unexpected_denials`,
+    /// `proposals_learned`, `unexpected_denials`, `drops_by_others`,
     /// `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`
     pub(crate) learning: learning::Metrics,
 }

@@ -29,6 +29,8 @@ use crate::unconfirmed_writes::{self, UnconfirmedWrites};
 #[cfg(test)]
 pub(crate) use plan::{Stored, plan_learned};
 
+pub(crate) use event_budget::EventBudget;
+pub(crate) use events::workload_reference;
 pub(crate) use plan::Plan;
 
 mod event_budget;
@@ -56,7 +58,7 @@ pub(crate) struct Reconciler {
     /// The API server's message by key, if it refused the last write permanently.
     pub(crate) refusals: Arc<Mutex<HashMap<ObjectKey, String>>>,
     pub(crate) unconfirmed: Arc<Mutex<UnconfirmedWrites>>,
-    pub(crate) blocked_events: Arc<Mutex<event_budget::EventBudget>>,
+    pub(crate) blocked_events: Arc<Mutex<EventBudget>>,
 }
 
 // === impl Reconciler ===

@@ -40,6 +40,10 @@ pub(crate) struct ViolationTracker {
     edges: CountsByKey,
     /// Evaluated counts by the key of the denial.
     denials: CountsByKey,
+    /// The same for denials that were not enforced.
+    audited: CountsByKey,
+    /// The drops by policies of others that nobody has taken yet.
+    pub(crate) new_drops: Vec<Violation>,
     /// Time of the newest evaluated observation.
     evaluated_until: Option<Timestamp>,
     /// Observations that are violations, by the outcome that the learner gives them.
@@ -90,19 +94,23 @@ impl ViolationTracker {
                 .edges
                 .iter()
                 .map(ObservedEdge::key)
-                .chain(result.denials.iter().map(Denial::key))
+                .chain(result.denials.iter().chain(&result.audited).map(Denial::key))
                 .collect();
             self.edges.retain(|key, _| keys.contains(key));
             self.denials.retain(|key, _| keys.contains(key));
+            self.audited.retain(|key, _| keys.contains(key));
         }
         self.keep_new(&mut result);
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
-        let has_traffic = !result.edges.is_empty() || !result.denials.is_empty();
         let lock_index = || index.read().unwrap_or_else(PoisonError::into_inner);
-        let has_policies = || !policies.is_empty() || !lock_index().plugin_policies().is_empty();
-        let denied = if has_traffic && has_policies() {
+        if policies.is_empty() && lock_index().plugin_policies().is_empty() {
+            result.edges.clear();
+        }
+        let has_traffic =
+            !(result.edges.is_empty() && result.denials.is_empty() && result.audited.is_empty());
+        let denied = if has_traffic {
             self.monitor.update(lock_index(), policies);
-            find_in_parts(index, &self.monitor, &mut result, &mut self.differences)
+            self.find_in_parts(index, &mut result)
         } else {
             Vec::new()
         };
@@ -123,15 +131,57 @@ impl ViolationTracker {
             edge.first = first(edge.first);
             edge.observations > 0
         });
-        let denials = result.denials.iter();
-        let denials = denials.map(|denial| (denial.key(), (denial.count, denial.observations)));
-        let mut new = NewCounts::new(denials, &mut self.denials);
-        result.denials.retain_mut(|denial| {
-            (denial.count, denial.observations) =
-                new.take_next((denial.count, denial.observations));
-            denial.first = first(denial.first);
-            denial.observations > 0
-        });
+        for (denials, evaluated) in
+            [(&mut result.denials, &mut self.denials), (&mut result.audited, &mut self.audited)]
+        {
+            let counts = |denial: &Denial| (denial.count, denial.observations);
+            let keyed = denials.iter().map(|denial| (denial.key(), counts(denial)));
+            let mut new = NewCounts::new(keyed, evaluated);
+            denials.retain_mut(|denial| {
+                (denial.count, denial.observations) = new.take_next(counts(denial));
+                denial.first = first(denial.first);
+                denial.observations > 0
+            });
+        }
+    }
+
+    /// Finds violations, differences and drops for a part of the traffic at a time, and unlocks the
+    /// index in between: learning needs it too, and waits while another thread waits to change it.
+    fn find_in_parts(
+        &mut self,
+        index: &RwLock<Index>,
+        result: &mut LearningResult,
+    ) -> Vec<DeniedTraffic> {
+        let mut edges = mem::take(&mut result.edges).into_iter();
+        let mut denials = mem::take(&mut result.denials).into_iter();
+        let audited = mem::take(&mut result.audited);
+        let audited_edges: HashSet<u64> = audited.iter().filter_map(Denial::edge_key).collect();
+        let (monitor, mut audited) = (&self.monitor, audited.into_iter());
+        let (mut denied, mut size, mut cache) = (Vec::new(), FIRST_PART, EndpointCache::default());
+        loop {
+            result.edges = edges.by_ref().take(size).collect();
+            result.denials = denials.by_ref().take(size).collect();
+            result.audited = audited.by_ref().take(size).collect();
+            if result.edges.is_empty() && result.denials.is_empty() && result.audited.is_empty() {
+                return denied;
+            }
+            let started = Instant::now();
+            let index = index.read().unwrap_or_else(PoisonError::into_inner);
+            denied.extend(monitor.find_violations(&index, result, &mut cache));
+            let mut comparison = recorded::compare_with_source(monitor, &index, result, &mut cache);
+            // The audited connection of an edge may be in another part.
+            comparison.only_evaluated.retain(|edge| !audited_edges.contains(&edge.key()));
+            self.differences.add(&comparison);
+            let drops = monitor.drops_by_others(&index, result, &mut cache);
+            drop(index);
+            // A second report of the same connection has the count 0.
+            self.new_drops.extend(drops.into_iter().filter(|found| found.count > 0));
+            size = match started.elapsed() {
+                time if time < LOCK_TIME / 2 => size * 2,
+                time if time < LOCK_TIME => size,
+                _ => (size / 2).max(1),
+            };
+        }
     }
 
     /// Adds the observations that [`Monitor::find_violations`] counted as violations.
@@ -178,36 +228,6 @@ impl Differences {
         };
         add(&mut self.denied, &comparison.only_reported, "denied");
         add(&mut self.allowed, &comparison.only_evaluated, "allowed");
-    }
-}
-
-/// Finds violations and differences for a part of the traffic at a time, and unlocks the index in
-/// between: learning needs the index too, and waits while another thread waits to change it.
-fn find_in_parts(
-    index: &RwLock<Index>,
-    monitor: &Monitor,
-    result: &mut LearningResult,
-    differences: &mut Differences,
-) -> Vec<DeniedTraffic> {
-    let (edges, denials) = (mem::take(&mut result.edges), mem::take(&mut result.denials));
-    let (mut edges, mut denials) = (edges.into_iter(), denials.into_iter());
-    let (mut denied, mut size, mut cache) = (Vec::new(), FIRST_PART, EndpointCache::default());
-    loop {
-        result.edges = edges.by_ref().take(size).collect();
-        result.denials = denials.by_ref().take(size).collect();
-        if result.edges.is_empty() && result.denials.is_empty() {
-            return denied;
-        }
-        let started = Instant::now();
-        let index = index.read().unwrap_or_else(PoisonError::into_inner);
-        denied.extend(monitor.find_violations(&index, result, &mut cache));
-        differences.add(&recorded::compare_with_source(monitor, &index, result, &mut cache));
-        drop(index);
-        size = match started.elapsed() {
-            time if time < LOCK_TIME / 2 => size * 2,
-            time if time < LOCK_TIME => size,
-            _ => (size / 2).max(1),
-        };
     }
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod cluster_state;
 pub(crate) mod connections;
 pub(crate) mod derivation;
 pub(crate) mod direct_flows;
+pub(crate) mod drops;
 pub(crate) mod endpoint_filter;
 mod flow_input;
 pub(crate) mod flow_server;

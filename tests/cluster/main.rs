@@ -15,6 +15,7 @@ mod control_plane;
 mod control_plane_lifetime;
 mod crds;
 mod derive;
+mod drops;
 mod enforcer;
 mod event;
 mod extended_rules;

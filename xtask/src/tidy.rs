@@ -64,6 +64,7 @@ pub const ALLOWED: [(&str, &[&str]); 30] = [
             "netenf-objects",
             "netenf-policy",
             "netenf-proposals",
+            "netenf-workflow",
         ],
     ),
     ("netenf-map", &["netenf-overview", "netenf-proposals"]),

@@ -47,6 +47,7 @@ fn service() -> Service {
     Service {
         flow_buffer: FlowBuffer::default(),
         status: SharedStatus::default(),
+        drops: SharedDrops::default(),
         index,
         cache: SharedObjectCache::new(cache()),
         config: Config::default(),

@@ -69,6 +69,7 @@ impl FlushTask {
         drop(snapshot);
         let (edges, proposals) = (built.working_edges(), result.proposal_count);
         let (violations_by_policy, funnel) = evaluate(&learning, &mut violations, result);
+        report_drops(&learning, &std::mem::take(&mut violations.new_drops));
         let mut cache = learning.cache.lock();
         let mut changed: Vec<_> = cache.pending.learned_keys().collect();
         changed.sort_unstable();
@@ -98,6 +99,15 @@ impl FlushTask {
             objects,
         });
         FinishedFlush { violations, built, receipts, counts, has_waiting_attempts }
+    }
+}
+
+/// Adds new drops by policies of others to the list, the metric and the Events.
+fn report_drops(learning: &Learning, drops: &[Violation]) {
+    let connections = learning.drops.add(drops);
+    learning.metrics.drops.add(drops);
+    if let Some(events) = &learning.drop_events {
+        events.publish(connections);
     }
 }
 

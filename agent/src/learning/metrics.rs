@@ -16,6 +16,7 @@ use crate::violations::Differences;
 /// the leader.
 #[derive(Debug, Clone)]
 pub(crate) struct Metrics {
+    pub(super) drops: crate::drops::Metrics,
     flows: Family<Labels, Gauge>,
     received: Gauge,
     lost: Gauge,
@@ -46,6 +47,7 @@ impl Metrics {
     /// Registers the metrics.
     pub(crate) fn new(registry: &mut Registry) -> Self {
         let metrics = Self {
+            drops: crate::drops::Metrics::new(registry),
             flows: Family::default(),
             received: Gauge::default(),
             lost: Gauge::default(),

@@ -239,6 +239,8 @@ impl Term {
         let mut result = self.learner.result();
         let proposals = mem::take(&mut result.proposals);
         let (violations, _) = evaluate(&self.learning, &mut self.violations, result);
+        // An earlier leader has counted these, and published their Events.
+        self.learning.drops.add(&mem::take(&mut self.violations.new_drops));
         let mut cache = self.learning.cache.lock();
         for proposal in proposals {
             let key = key_of(&proposal);

@@ -89,6 +89,8 @@ impl Agent {
             metrics: Metrics::new(&mut registry),
             flow_buffer: FlowBuffer::default(),
             status: SharedStatus::default(),
+            drops: crate::drops::SharedDrops::default(),
+            drop_events: None,
             source_states: watch::channel(State::Idle).0,
             lease_annotation: watch::channel(None).0,
             stop: watch::channel(false).1,

@@ -21,7 +21,7 @@ pub(crate) struct EventBudget {
 
 impl EventBudget {
     /// Whether the Event may be published now. The same one is published once in a period.
-    pub(super) fn take(&mut self, namespace: &str, message: &str, now: Instant) -> bool {
+    pub(crate) fn take(&mut self, namespace: &str, message: &str, now: Instant) -> bool {
         if self.start.is_none_or(|start| now.duration_since(start) >= PERIOD) {
             *self = Self { start: Some(now), published: HashMap::new() };
         }

@@ -13,6 +13,7 @@ use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind};
 use netenf_reconcile::{self as reconcile, EventKind};
 
 use super::Reconciler;
+use crate::enforcement::Enforcement;
 use crate::object_key::ObjectKey;
 
 // === impl Reconciler ===
@@ -47,7 +48,9 @@ impl Reconciler {
                 continue;
             }
             drop(budget);
-            let workload = blocked.workload.and_then(|workload| self.workload_reference(&workload));
+            let workload = blocked
+                .workload
+                .and_then(|workload| workload_reference(&self.enforcement, &workload));
             let event = event::Event {
                 type_: EventType::Warning,
                 reason: "ConnectionBlocked".to_owned(),
@@ -67,24 +70,6 @@ impl Reconciler {
             uid: self.uid(object),
             ..ObjectReference::default()
         }
-    }
-
-    /// `None` for a workload that is gone, or that has a kind of an operator.
-    fn workload_reference(&self, workload: &Workload) -> Option<ObjectReference> {
-        let api_version = match &*workload.kind {
-            "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" => "apps/v1",
-            "Job" | "CronJob" => "batch/v1",
-            "Pod" => "v1",
-            _ => return None,
-        };
-        Some(ObjectReference {
-            api_version: Some(api_version.to_owned()),
-            kind: Some(workload.kind.to_string()),
-            namespace: Some(workload.namespace.to_string()),
-            name: Some(workload.name.to_string()),
-            uid: Some(self.enforcement.uid_of(workload)?),
-            ..ObjectReference::default()
-        })
     }
 
     fn uid(&self, object: &ResourceKey) -> Option<String> {
@@ -107,4 +92,25 @@ pub(super) fn unreadable_key(object: &UnreadableObject) -> ResourceKey {
         Kind::Proposal => ResourceKey::proposal(namespace, name),
         _ => ResourceKey::policy(namespace, name),
     }
+}
+
+/// `None` for a workload that is gone, or that has a kind of an operator.
+pub(crate) fn workload_reference(
+    enforcement: &Enforcement,
+    workload: &Workload,
+) -> Option<ObjectReference> {
+    let api_version = match &*workload.kind {
+        "Deployment" | "StatefulSet" | "DaemonSet" | "ReplicaSet" => "apps/v1",
+        "Job" | "CronJob" => "batch/v1",
+        "Pod" => "v1",
+        _ => return None,
+    };
+    Some(ObjectReference {
+        api_version: Some(api_version.to_owned()),
+        kind: Some(workload.kind.to_string()),
+        namespace: Some(workload.namespace.to_string()),
+        name: Some(workload.name.to_string()),
+        uid: Some(enforcement.uid_of(workload)?),
+        ..ObjectReference::default()
+    })
 }

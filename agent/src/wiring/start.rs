@@ -26,6 +26,7 @@ use super::Parts;
 use crate::arguments::ControllerArguments;
 use crate::clock::now;
 use crate::controller::Controller;
+use crate::drops::{DropEvents, SharedDrops};
 use crate::enforcement::Enforcement;
 use crate::flow_buffer::FlowBuffer;
 use crate::grpc_server::Service;
@@ -56,6 +57,7 @@ struct Shared {
     queue: Arc<Queue<ObjectKey>>,
     flow_buffer: FlowBuffer,
     status: SharedStatus,
+    drops: SharedDrops,
 }
 
 /// Starts all parts, except for the servers.
@@ -93,7 +95,7 @@ pub(super) fn start(
     let instance = arguments.pod_name.clone().unwrap_or_else(|| "netenf-agent".to_owned());
     let events = EventRecorder::start(client.clone(), instance, metrics.event);
     let reconciler =
-        shared.reconciler(writer.clone(), events, telemetry.clone(), leadership.clone());
+        shared.reconciler(writer.clone(), events.clone(), telemetry.clone(), leadership.clone());
     let mut tasks = watches.tasks;
     for _ in 0..RECONCILERS {
         tasks.spawn(reconciler.clone().run());
@@ -108,6 +110,7 @@ pub(super) fn start(
     let service = Service {
         flow_buffer: shared.flow_buffer.clone(),
         status: shared.status.clone(),
+        drops: shared.drops.clone(),
         index: Arc::clone(&shared.index),
         cache: shared.cache.clone(),
         config: learning_config.clone(),
@@ -150,6 +153,8 @@ pub(super) fn start(
         metrics: metrics.learning,
         flow_buffer: shared.flow_buffer,
         status: shared.status,
+        drops: shared.drops,
+        drop_events: Some(DropEvents::new(events, shared.enforcement)),
         source_states,
         lease_annotation,
         stop: stopped,
@@ -192,6 +197,7 @@ impl Shared {
             cache: SharedObjectCache::default(),
             queue: Arc::new(Queue::new(Limits::default(), metrics)),
             flow_buffer: FlowBuffer::default(),
+            drops: SharedDrops::default(),
             status: SharedStatus::new(source.map(|it| (it.provider(), it.endpoint())), now()),
         }
     }

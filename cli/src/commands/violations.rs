@@ -2,15 +2,16 @@
 
 use clap::ValueEnum;
 use netenf_analysis::denied_traffic::monitored_policies;
-use netenf_analysis::violation_list::{self, ListedViolation};
+use netenf_analysis::violation_list::{self, ListedViolation, deciding_rule};
 use netenf_api::{Violation, ViolationReason};
+use netenf_client::{ClientError, Connection};
 use netenf_proposals::advice;
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::{
     Advice, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
 };
 use netenf_store::Stored;
-use netenf_workflow::{ConnectionKey, StoreView as _};
+use netenf_workflow::{ConnectionKey, StoreView as _, allow_into, group_drops};
 use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
@@ -18,6 +19,7 @@ use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, OrTemplate, escaped, pluralize, print, report, report_advice};
 use crate::wiring::agent_status::warn_unseen_denials;
+use crate::wiring::drops;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
@@ -40,8 +42,9 @@ mod watch;
 ///
 /// Without an agent, it lists the drops that Hubble Relay or Goldmane reports, through a port-forward.
 ///
-/// Connections that the source of flows reports as denied by a policy of others are listed too, with
-/// the name of that policy. They are marked as not-ours, and do not affect the exit code.
+/// Drops by policies of others are listed too, with the policy and its rule: as not-ours, or as
+/// would-drop in an audit mode or for a staged policy. They need no folder and no cluster, and do not
+/// affect the exit code.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # List the violations of a namespace
@@ -49,6 +52,9 @@ mod watch;
 
   # Compare a new recording with the policies without storing anything
   kubectl netenf violations --input-file flows.jsonl --cluster-state state.yaml --dir policies
+
+  # Find the policies that drop connections in a recording
+  kubectl netenf violations --input-file flows.jsonl --cluster-state state.yaml
 
   # For CI: exit with 1 if there were violations in the last 24 hours
   kubectl netenf violations --since 24h --exit-code --dir policies")]
@@ -102,7 +108,7 @@ struct Found<'a> {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &global.with_store()?;
+    let global = &args.with_store(global)?;
     let since =
         args.since.as_deref().map(|text| clock::parse_time(text, clock::now())).transpose()?;
     // Without names, -n selects violations by either endpoint, so search policies of all
@@ -134,11 +140,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let session = match source {
         Some(_) => Session::open_if_installed(global, &mut Vec::new())?.unwrap_or_default(),
+        None if global.cluster.is_none() && global.folder().is_none() => Session::default(),
         None => Session::open(global)?,
     };
     let search = args.selection.search([&*session.listing().objects], &scope)?;
     let Found { mut entries, mut denials, without_policy, connections } =
-        args.entries(&session, &search.objects)?;
+        args.entries(global, &session, &search.objects)?;
     if let Some(source) = &source {
         denials = args.recent_drops(source)?;
     }
@@ -151,30 +158,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     });
     let hidden = if args.acknowledged { 0 } else { remove_acknowledged(&mut entries) };
     print(&args.text(global, &entries, &denials)?)?;
-    let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
-    if let Some(denials) = describe_unexpected_denials(active.map(|entry| &*entry.violation)) {
-        report_advice(advice![format!("warning: {denials}\nhint: "), unexpected_denial_hint()]);
-        if args.recording.is_given() {
-            report_advice(advice![
-                "hint: flows needs the same --input-file, and ack needs ",
-                Subcommand::Learn,
-                " with it first"
-            ]);
-        }
-    }
-    let lacks_rule = |entry: &ListedViolation<'_>| {
-        entry.acknowledged.is_none() && entry.violation.reason == ViolationReason::NoRule
-    };
-    let is_for_people = args.output == Format::Table && !args.no_headers;
-    if is_for_people && !args.recording.is_given() && entries.iter().any(lacks_rule) {
-        report_advice(advice![
-            "hint: ",
-            Subcommand::Allow.with(["ID"]),
-            " opens both ends, and ",
-            Subcommand::Ack.with(["ID", "--reason", "TEXT"]),
-            " keeps a connection blocked"
-        ]);
-    }
+    args.report_hints(&entries);
+    args.report_drop_hint(&denials);
     if args.recording.is_given() && !entries.is_empty() {
         report(&format!("listed: {}", total(&entries)));
     }
@@ -218,15 +203,90 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 // === impl Args ===
 
 impl Args {
+    /// The flags with the folder or the cluster. A recording needs neither.
+    fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+        if !self.recording.is_given() || global.folder().is_some() {
+            return global.with_store();
+        }
+        let has_policies = match Connection::open(&global.kube.options()) {
+            Err(ClientError::NoCluster) => false,
+            cluster => cluster?.serves_our_resources()?,
+        };
+        if has_policies { global.with_store() } else { Ok(global.clone()) }
+    }
+
+    /// Says what to do about the violations of our policies.
+    fn report_hints(&self, entries: &[ListedViolation<'_>]) {
+        let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
+        let mut active = active.map(|entry| &*entry.violation);
+        if let Some(denials) = describe_unexpected_denials(active.clone()) {
+            report_advice(advice![format!("warning: {denials}\nhint: "), unexpected_denial_hint()]);
+            if self.recording.is_given() {
+                report_advice(advice![
+                    "hint: flows needs the same --input-file, and ack needs ",
+                    Subcommand::Learn,
+                    " with it first"
+                ]);
+            }
+        }
+        if self.is_for_people()
+            && !self.recording.is_given()
+            && active.any(|violation| violation.reason == ViolationReason::NoRule)
+        {
+            report_advice(advice![
+                "hint: ",
+                Subcommand::Allow.with(["ID"]),
+                " opens both ends, and ",
+                Subcommand::Ack.with(["ID", "--reason", "TEXT"]),
+                " keeps a connection blocked"
+            ]);
+        }
+    }
+
+    /// Says what to do about drops by policies of others.
+    fn report_drop_hint(&self, drops: &[Violation]) {
+        if !self.is_for_people() {
+            return;
+        }
+        let is_unnamed = drops.iter().any(|drop| drop.decided_by.is_none());
+        if is_unnamed && self.recording.is_given() {
+            report(if self.recording.state.has_files() {
+                "note: an unknown policy is missing from these objects, or is one of netenf's own, which need their folder or cluster"
+            } else {
+                "hint: add --cluster-state with the cluster's policies, to see which one decides"
+            });
+        }
+        let (by_rule, others): (Vec<_>, Vec<_>) =
+            group_drops(drops).into_iter().filter(|connection| !connection.is_scan()).partition(
+                |connection| connection.members.iter().any(|drop| deciding_rule(drop).is_some()),
+            );
+        if !others.is_empty() {
+            let command = allow_into("ID").with(self.recording.flags());
+            report_advice(advice![
+                "hint: ",
+                command,
+                " adds the missing rule to the policy files in PATH"
+            ]);
+        }
+        if !by_rule.is_empty() {
+            report("hint: where a rule denies, only a change of that rule allows the connection");
+        }
+    }
+
+    fn is_for_people(&self) -> bool {
+        self.output == Format::Table && !self.no_headers
+    }
+
     /// The violations of the policies among `objects`, and the denials by policies of others.
     fn entries<'a>(
         &self,
+        global: &GlobalArgs,
         session: &Session,
         objects: &[&'a Stored],
     ) -> Result<Found<'a>, CommandError> {
         if !self.recording.is_given() {
             objects.iter().copied().for_each(warn_truncated);
-            let denials = session.denied_by_others()?;
+            let denials = drops::stored(global, session)?;
             return Ok(Found {
                 entries: violation_list::stored_violations(objects),
                 denials,
@@ -258,6 +318,9 @@ impl Args {
     fn no_violations_message(&self, global: &GlobalArgs, objects: &[&Stored]) -> Advice {
         let has_policies = objects.iter().any(|stored| stored.object.as_policy().is_some());
         match (has_policies, self.recording.is_given()) {
+            (false, true) if global.cluster.is_none() && global.folder().is_none() => {
+                "no drops found in this recording".into()
+            }
             (true, true) => "no violations found in this recording".into(),
             (true, false) if global.cluster.is_some() => "no violations found".into(),
             (true, false) => {
@@ -357,6 +420,7 @@ fn as_json(entries: &[ListedViolation<'_>], denials: &[Violation]) -> Value {
             "namespace": by.and_then(|by| by.namespace.as_ref()),
             "name": by.and_then(|by| by.name.as_ref()),
         });
+        record["connection"] = json!(ConnectionKey::of_denial(denial).id());
         record["ours"] = json!(false);
         record
     });

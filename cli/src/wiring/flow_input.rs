@@ -34,6 +34,14 @@ pub(crate) struct ProviderName(&'static Format);
 // === impl FlowInput ===
 
 impl FlowInput {
+    /// The flags that name the same recordings in a suggested command.
+    pub(crate) fn flags(&self) -> Vec<String> {
+        let files =
+            self.files.iter().map(|file| ["--input-file".into(), file.display().to_string()]);
+        let provider = self.provider.map(|name| format!("--provider={}", name.0.provider));
+        files.flatten().chain(provider).collect()
+    }
+
     /// Opens the recordings.
     pub(crate) fn replay(&self) -> Result<Replay, CommandError> {
         let inputs = self.files.iter().map(|file| Input::from_argument(file.clone())).collect();

@@ -148,6 +148,16 @@ impl Recording {
         !self.input.files.is_empty()
     }
 
+    /// The flags that name the same recordings and objects in a suggested command.
+    pub(crate) fn flags(&self) -> Vec<String> {
+        let mut flags = self.input.flags();
+        for place in &self.state.cluster_state {
+            flags.extend(["--cluster-state".to_owned(), place.display().to_string()]);
+        }
+        flags.extend(self.state.other_flags());
+        flags
+    }
+
     /// The flags that interpret a recording, and whether each is set.
     pub(crate) fn given_flags(&self) -> [(&'static str, bool); 10] {
         [

@@ -31,6 +31,7 @@ mod derive;
 mod diff;
 mod documentation;
 mod draft;
+mod drops;
 mod environment;
 mod examples;
 mod explain;

@@ -364,10 +364,11 @@ fn lists_denials_by_policies_of_others() {
     exit 0
     ----- stdout -----
     NAMESPACE   ID          LAST   COUNT   FROM                  TO                    PORT       DIR      MODE       REASON
-    shop        d5a8f0622   28h    1       shop/deployment/web   shop/statefulset/db   5432/TCP   egress   not-ours   denied-by-CiliumNetworkPolicy/shop/lockdown
+    shop        cf35290cf   28h    1       shop/deployment/web   shop/statefulset/db   5432/TCP   egress   not-ours   denied-by-CiliumNetworkPolicy/shop/lockdown
     ----- stderr -----
     1 flow received: 0 learned, 0 uncovered, 1 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: 1 Denied
+    hint: kubectl netenf allow ID --into PATH --input-file denied.jsonl --cluster-state state.yaml --dir policies adds the missing rule to the policy files in PATH
     ");
     environment.run_ok(&format!("learn {input}"));
     let stored = environment.run("violations --exit-code --dir policies");

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 
-use netenf_api::{AcknowledgedViolation, PeerRef, Violation};
+use netenf_api::{AcknowledgedViolation, Mode, PeerRef, Violation, ViolationReason};
 use netenf_learn::proposal::LearningResult;
 use netenf_learn::proposal::ObservedEndpoint;
 use netenf_objects::{Diagnostic, Index};
@@ -112,26 +112,25 @@ pub fn evaluate(
     (violations, monitor::name_conflicts(index, policies).collect())
 }
 
-/// The connections that the source of a recording reports as denied by other policies than
-/// `policies`, the latest first. Also returns a warning for each way in which the source and the
-/// policies of the cluster disagree.
+/// The connections that other policies than `policies` drop or would drop, the latest first; see
+/// [`monitor::Monitor::drops_by_others`]. Also returns a warning for each way in which the source and
+/// the policies of the cluster disagree.
 pub fn denials_by_others(
     policies: &[MonitoredPolicy],
     learned: &LearningResult,
     index: &Index,
 ) -> (Vec<Violation>, Vec<Diagnostic>) {
-    let monitor::Comparison { mut attributed, only_reported, only_evaluated } =
-        if index.plugin_policies().is_empty() {
-            monitor::Comparison::default()
-        } else {
-            recorded::compare_with_source(
-                &monitor::Monitor::new(index, policies),
-                index,
-                learned,
-                &mut monitor::EndpointCache::default(),
-            )
-        };
-    attributed.extend(monitor::denials_by_others(index, policies, &learned.denials));
+    if learned.denials.is_empty()
+        && learned.audited.is_empty()
+        && index.plugin_policies().is_empty()
+    {
+        return (Vec::new(), Vec::new());
+    }
+    let monitor = monitor::Monitor::new(index, policies);
+    let cache = &mut monitor::EndpointCache::default();
+    let drops = monitor.drops_by_others(index, learned, cache);
+    let monitor::Comparison { only_reported, only_evaluated } =
+        recorded::compare_with_source(&monitor, index, learned, cache);
     let differences = [
         (only_reported, "denied, and the policies allow"),
         (only_evaluated, "allowed, and policies of the cluster deny"),
@@ -144,24 +143,33 @@ pub fn denials_by_others(
         );
         Some(Diagnostic::new( "the flow source", message ))
     });
-    (monitor::merge_violations(attributed), warnings.collect())
+    (monitor::merge_violations(drops), warnings.collect())
 }
 
-/// All denials that the source reports. Those that `policies` should not cause are listed once more,
-/// as their violations.
+/// All denials that the source reports. Only those by policies of others have the reason
+/// `DeniedByPolicy`. Those that `policies` should not cause are listed once more, as their violations.
 pub fn all_denials(
     policies: &[MonitoredPolicy],
     learned: &mut LearningResult,
     index: &Index,
 ) -> Vec<Violation> {
-    if learned.denials.is_empty() {
+    if learned.denials.is_empty() && learned.audited.is_empty() {
         return Vec::new();
     }
     let (ours, _) = evaluate(policies, learned, index);
-    let unexpected = ours.into_values().flatten().filter(Violation::is_unexpected);
-    monitor::merge_violations(
-        unexpected.chain(learned.denials.iter().filter_map(monitor::denial_to_violation)).collect(),
-    )
+    let mut all: Vec<_> = ours.into_values().flatten().filter(Violation::is_unexpected).collect();
+    let monitor = monitor::Monitor::new(index, policies);
+    let cache = &mut monitor::EndpointCache::default();
+    let drops = monitor.attribute_drops(index, &learned.denials, Mode::Protect, cache);
+    for (denial, drop) in learned.denials.iter().zip(drops) {
+        all.extend(drop.or_else(|| {
+            let reason = ViolationReason::NoRule;
+            Some(Violation { reason, ..monitor::denial_to_violation(denial)? })
+        }));
+    }
+    let audited = monitor.attribute_drops(index, &learned.audited, Mode::Monitor, cache);
+    all.extend(audited.into_iter().flatten());
+    monitor::merge_violations(all)
 }
 
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.
@@ -169,6 +177,11 @@ pub fn deciding_policy(violation: &Violation) -> String {
     let Some(by) = &violation.decided_by else { return "unknown-policy".to_owned() };
     let parts = [by.kind.as_deref(), by.namespace.as_deref(), by.name.as_deref()];
     parts.into_iter().flatten().collect::<Vec<_>>().join("/")
+}
+
+/// The index of the rule that denied the connections; `None` if no rule is known to deny them.
+pub fn deciding_rule(violation: &Violation) -> Option<u32> {
+    violation.decided_by.as_ref()?.rule
 }
 
 /// Sorts as the status of a policy does, then by policy.

@@ -68,6 +68,8 @@ pub struct Learner<D> {
     pub(crate) counters: Counters,
     pub(crate) denials: SharedVec<DenialTotals>,
     denial_ids: Map<DenialKey, u32>,
+    /// What passed only because a policy is not enforced, with the number of connections.
+    pub(crate) audited: Map<DenialKey, (ObservationTotals, u64)>,
     /// Traffic in protocols that no rule can express, by source, destination and protocol.
     pub(crate) unsupported_protocols: Map<(u32, u32, Arc<str>), ObservationTotals>,
     /// Kubelet probes under Istio ambient, by workload, port, protocol and source address.
@@ -141,6 +143,7 @@ impl<D: ClusterLookup> Learner<D> {
             counters: Counters::default(),
             denials: SharedVec::default(),
             denial_ids: Map::default(),
+            audited: Map::default(),
             unsupported_protocols: Map::default(),
             probes: Map::default(),
             reporting_nodes: Vec::new(),
@@ -189,7 +192,11 @@ impl<D: ClusterLookup> Learner<D> {
 
     fn add_and_count(&mut self, observation: &Observation) -> Result<(), SkipReason> {
         self.counters.received += 1;
-        let result = self.add_classified(observation, classify(observation));
+        let class = classify(observation);
+        let result = self.add_classified(observation, class);
+        if observation.verdict == Verdict::Audit {
+            self.add_audited(observation, class);
+        }
         if let Err(skip) = result {
             *self.counters.skipped.entry(skip).or_default() += 1;
         }

@@ -51,6 +51,9 @@ pub struct LearningResult {
     pub edges: Vec<ObservedEdge>,
     /// Denied connections and the policies that denied them.
     pub denials: Vec<Denial>,
+    /// Connections that passed only because of an audit mode, a staged policy or a dry run. They are
+    /// among `edges` too.
+    pub audited: Vec<Denial>,
     /// The states of the nodes, as the sources reported them.
     pub nodes: BTreeMap<Arc<str>, NodeState>,
     /// How many entries of each kind were not stored because a limit was reached.

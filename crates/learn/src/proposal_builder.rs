@@ -202,6 +202,7 @@ impl<D: ClusterLookup> Proposals<'_, D> {
             funnel,
             edges,
             denials: self.denials,
+            audited: denial::merge_audited(learner, assigner.groups()),
             nodes: learner.node_reports.states().collect(),
             entries_over_limit: learner.entries_over_limit.clone(),
             window,

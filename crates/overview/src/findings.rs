@@ -156,6 +156,7 @@ impl<'a> Audit<'a> {
             message,
             fix,
             proposal: None,
+            connection: None,
             accepted: reason.filter(|reason| !reason.trim().is_empty()).cloned(),
             file: source.and_then(|source| source.file.clone()),
             workloads: Vec::new(),

@@ -42,7 +42,7 @@ pub struct Input<'a> {
     pub has_all_edges: bool,
     /// What shows which rules are no longer used; `None` if that is not asked.
     pub usage: Option<netenf_analysis::unused::Usage<'a>>,
-    /// Connections that policies of others denied.
+    /// Reported denials. Those by policies of others have the reason `DeniedByPolicy`.
     pub denials: &'a [Violation],
     /// The connections that the objects declare.
     pub declared: &'a [DeclaredConnection],
@@ -50,6 +50,8 @@ pub struct Input<'a> {
     pub unchecked: &'a [netenf_analysis::unchecked::UncheckedConnection],
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
+    /// The flags that name the recordings in a suggested command.
+    pub recording_flags: Vec<String>,
     /// The files of objects, each with the flag that names it in a suggested command.
     pub object_files: Vec<(&'static str, String)>,
     /// The flags that name a kustomization, a chart or the enforcer in a suggested command.

@@ -14,7 +14,7 @@ use netenf_api::{PeerRef, Violation};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::time::observation_time;
-use netenf_policy::{MeshMode, Protocol, Rule};
+use netenf_policy::{Endpoint, MeshMode, Protocol, Rule};
 use netenf_proposals::render;
 
 use crate::cluster::Cluster;
@@ -248,7 +248,14 @@ fn declared_edge(
                 }
             }
             EndpointPattern::IpBlock(block) => {
-                Peer { address: Some(block.network()), ..of_kind("External") }
+                let address = Some(block.network());
+                // Cilium's rules for nodes allow such an address, and its rules for blocks do not.
+                match cluster.index.endpoint_at(block.network()) {
+                    Endpoint::Node { name, .. } if block.prefix_len() == block.max_prefix_len() => {
+                        Peer { address, name: Some(name), ..of_kind("Node") }
+                    }
+                    _ => Peer { address, ..of_kind("External") },
+                }
             }
             EndpointPattern::DomainName(name) => {
                 let address =

@@ -2,15 +2,19 @@
 //!
 //! The owner of a workload sees only timeouts, and looks at the workload first.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use netenf_analysis::monitor::unacknowledged_violations;
+use netenf_analysis::violation_list::{deciding_policy, deciding_rule};
 use netenf_api::{Mode, Violation, ViolationReason, WorkloadNetworkPolicy};
 use netenf_learn::Workload;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::text::Subcommand;
-use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection, workload_of};
+use netenf_proposals::text::{Subcommand, escaped_line};
+use netenf_workflow::{
+    ConnectionGroup, ConnectionKey, allow_into, group_by_connection, group_drops, workload_of,
+};
 
 /// A connection that was blocked, and that nobody has decided.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,4 +51,42 @@ pub fn blocked_connections(
         }
     };
     connections.map(describe).collect()
+}
+
+/// A connection that a policy of others has dropped, or would have.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DroppedConnection {
+    /// The client and the server, as far as they are workloads.
+    pub workloads: Vec<Workload>,
+    /// `Monitor` if it passed, because the policy is not enforced.
+    pub action: Mode,
+    /// The policy, the connection and the command.
+    pub message: String,
+}
+
+/// The connections among `all` drops that have one of the `new` ones.
+pub fn dropped_connections(all: &[Violation], new: &[Violation]) -> Vec<DroppedConnection> {
+    let new: HashSet<&str> = new.iter().map(|drop| drop.id.as_str()).collect();
+    let describe = |connection: ConnectionGroup<&Violation>| {
+        let members = connection.members.iter().filter(|drop| new.contains(drop.id.as_str()));
+        let drop = *members.max_by_key(|drop| drop.action)?;
+        let policy = match (&drop.decided_by, deciding_rule(drop)) {
+            (None, _) => "an unknown policy".to_owned(),
+            (Some(_), None) => deciding_policy(drop),
+            (Some(_), Some(rule)) => format!("rule {rule} of {}", deciding_policy(drop)),
+        };
+        let workloads: Vec<_> =
+            [&drop.source, &drop.dest].into_iter().filter_map(workload_of).collect();
+        let (purpose, command) = if connection.is_scan() || deciding_rule(drop).is_some() {
+            ("to see more, run ", Subcommand::Violations.into())
+        } else {
+            ("if it is needed, run ", allow_into(&connection.id))
+        };
+        let verb = if drop.action == Mode::Protect { "blocks" } else { "would block" };
+        let text = escaped_line(&format!("{policy} {verb} {connection}; {purpose}"));
+        let command = command.in_namespace(&workloads.first()?.namespace);
+        let message = advice![text, command].to_string();
+        Some(DroppedConnection { workloads, action: drop.action, message })
+    };
+    group_drops(all).into_iter().filter_map(describe).collect()
 }

@@ -37,11 +37,11 @@ use condition::{ConditionStatus, ConditionUpdate};
 
 pub use acknowledgement::reconcile_acknowledgements;
 pub use application::Applications;
-pub use blocked::{BlockedConnection, blocked_connections};
+pub use blocked::{BlockedConnection, DroppedConnection, blocked_connections, dropped_connections};
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};
-pub use netenf_workflow::Learning;
+pub use netenf_workflow::{ConnectionKey, Learning};
 pub use policy::{ExtendedState, NodeVersions, PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{clear_allowed_violations, has_violations};

@@ -18,12 +18,14 @@ use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored, is_id_match};
 use netenf_proposals::render;
 use netenf_proposals::text::pluralize;
 
+mod dropped;
 mod entry;
 mod hidden_network;
 mod key;
 mod open_port;
 mod peer;
 
+pub use dropped::{allow_into, find_denied_connection, group_drops};
 pub use entry::Opening;
 pub(crate) use entry::{Entry, Listing};
 pub use key::{ConnectionGroup, ConnectionKey, group_by_connection};

@@ -1,8 +1,10 @@
 //! IDs of uncovered items, suggestions and violations, as users give them.
 
 use netenf_analysis::violation_list::deciding_policy;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{MIN_ID_PREFIX, Resource, is_id_match};
 
+use crate::call::{allow_into, find_denied_connection};
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 
@@ -32,10 +34,14 @@ pub(crate) fn explain_missing(store: &impl StoreView, id: &str) -> Option<Reques
         return Some(RequestError::new(format!("the id {id:?} is too short"), hint));
     }
     let denials = store.denied_by_others().ok()?;
-    let denial = denials.iter().find(|denial| is_id_match(&denial.id, id))?;
+    let connection = match find_denied_connection(&denials, id) {
+        Ok(connection) => connection?,
+        Err(ambiguous) => return Some(ambiguous),
+    };
+    let policy = deciding_policy(connection.members[0]);
     Some(RequestError::new(
-        format!("{} is denied by {}, which is not ours", denial.id, deciding_policy(denial)),
-        "change that policy, or ask its owner",
+        format!("{id} is denied by {policy}, which is not ours"),
+        advice![allow_into(&connection.id), " changes its file; or ask its owner"],
     ))
 }
 

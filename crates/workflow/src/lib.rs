@@ -36,7 +36,8 @@ mod suspend;
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
 pub use call::{
-    Connection, ConnectionGroup, ConnectionKey, Opening, group_by_connection, workload_of,
+    Connection, ConnectionGroup, ConnectionKey, Opening, allow_into, find_denied_connection,
+    group_by_connection, group_drops, workload_of,
 };
 pub use confirm::confirm;
 pub use connection::{

@@ -4,7 +4,6 @@ use std::collections::HashMap;
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
-use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
 
 use super::Args;
@@ -14,6 +13,7 @@ use crate::output::{escaped, place, report};
 use crate::wiring::direct_flows::{
     DirectLearner, DirectSource, Event, Extent, lacks_agent, recent_until, warn_of_losses,
 };
+use crate::wiring::drops;
 use crate::wiring::interrupt::Interrupt;
 
 /// The shortest pause between two searches for drops. The reports of both ends arrive within it.
@@ -65,7 +65,7 @@ impl Args {
         source: &DirectSource,
     ) -> Result<Vec<Violation>, CommandError> {
         let recent = recent_until(source, &self.recording, &Interrupt::catch()?)?;
-        Ok(denials_by_others(&[], &recent.learned, &recent.index).0)
+        Ok(drops::find(&[], &recent.learned, &recent.index))
     }
 
     /// Prints the recent drops, and then each one that is new or happens again.
@@ -147,7 +147,7 @@ impl<'a> DropWatch<'a> {
         let learned = learner.result();
         warn_of_losses(learned.funnel.lost.saturating_sub(self.lost));
         self.lost = learned.funnel.lost;
-        let mut found = denials_by_others(&[], &learned, learner.cluster()).0;
+        let mut found = drops::find(&[], &learned, learner.cluster());
         found.retain(self.is_selected);
         (self.due, self.earliest) = (None, Instant::now() + started.elapsed() * PAUSE_FACTOR);
         found

@@ -1,14 +1,14 @@
 //! The table of violations: a row for each connection, or with `-o wide` for each of its ends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
-use netenf_api::{Violation, ViolationReason};
+use netenf_api::{Mode, Violation, ViolationReason};
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
-use netenf_workflow::group_by_connection;
+use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection, group_drops};
 
 use super::{Args, Format, connection_of};
 use crate::args::GlobalArgs;
@@ -46,12 +46,18 @@ impl Args {
         }
         let rows = if is_wide {
             titles.extend(["POLICY", "FIRST", "CONNECTION"]);
-            entries.iter().map(Row::of_violation).collect()
+            entries
+                .iter()
+                .map(Row::of_violation)
+                .chain(denials.iter().map(Row::of_denial))
+                .collect()
         } else {
-            Row::of_connections(entries)
+            let mut rows = Row::of_connections(entries);
+            rows.extend(group_drops(denials).into_iter().map(Row::of_drops));
+            rows
         };
         let mut table = Table::new(&titles);
-        for row in rows.into_iter().chain(denials.iter().map(Row::of_denial)) {
+        for row in rows {
             let Violation { id, source, dest, count, first_seen, last_seen, .. } = row.violation;
             let [client, server] = [&source, &dest].map(output::peer_with_address);
             let mut cells = vec![id, age(&last_seen), count.to_string(), client, server, row.ports];
@@ -121,6 +127,30 @@ impl Row {
         }
     }
 
+    /// The row of a connection that policies of others drop at one end or at both.
+    fn of_drops(mut group: ConnectionGroup<&Violation>) -> Self {
+        let ports = group.is_scan().then(|| format!("{}-ports", group.ports.len()));
+        // What was dropped matters more than what would be.
+        if group.members.iter().any(|drop| drop.action == Mode::Protect) {
+            group.members.retain(|drop| drop.action == Mode::Protect);
+        }
+        let mut row = Self::of_denial(group.members[0]);
+        // Both ends count the same attempts.
+        let mut counts = BTreeMap::<_, i64>::new();
+        for drop in &group.members {
+            let sum = counts.entry(drop.direction).or_default();
+            *sum = sum.saturating_add(drop.count);
+        }
+        if counts.len() > 1 {
+            "both".clone_into(&mut row.direction);
+        }
+        row.violation.count = counts.into_values().max().unwrap_or_default();
+        let causes: BTreeSet<_> = group.members.iter().map(|drop| cause(drop)).collect();
+        row.reason = format!("denied-by-{}", Vec::from_iter(causes).join(","));
+        row.violation.id = group.id;
+        Self { ports: ports.unwrap_or(row.ports), ..row }
+    }
+
     /// The row of a denial by a policy of others.
     fn of_denial(denial: &Violation) -> Self {
         let (subject, peer) =
@@ -132,13 +162,22 @@ impl Row {
             violation: denial.clone(),
             ports: port_name(denial.dst_port, None, denial.protocol),
             direction: denial.direction.to_string().to_lowercase(),
-            mode: "not-ours",
-            reason: format!("denied-by-{policy}"),
+            mode: match denial.action {
+                Mode::Protect => "not-ours",
+                Mode::Monitor => "would-drop",
+            },
+            reason: format!("denied-by-{}", cause(denial)),
             is_acknowledged: false,
             policy,
-            connection: String::new(),
+            connection: ConnectionKey::of_denial(denial).id(),
         }
     }
+}
+
+/// The policy of a drop, and its rule if one denies.
+fn cause(drop: &Violation) -> String {
+    let rule = violation_list::deciding_rule(drop).map(|rule| format!(":rule-{rule}"));
+    escaped(&violation_list::deciding_policy(drop)) + &rule.unwrap_or_default()
 }
 
 /// The age of a time; 1970 means that the source reported none.

@@ -18,6 +18,7 @@ fn empty_result() -> LearningResult {
         funnel: Funnel::default(),
         edges: Vec::new(),
         denials: Vec::new(),
+        audited: Vec::new(),
         nodes: BTreeMap::new(),
         window: None,
     }

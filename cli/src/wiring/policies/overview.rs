@@ -57,6 +57,7 @@ pub(crate) struct Inventory {
     input: PolicyInput,
     sources: Sources,
     denials: Vec<Violation>,
+    recording_flags: Vec<String>,
     declared: Declared,
     declarations: Option<Declarations>,
     unrendered: BTreeSet<String>,
@@ -118,9 +119,10 @@ impl Inventory {
             .unwrap_or_default();
         let declarations = declarations.filter(|_| declaring == Declaring::ForDraft);
         let (mut traffic, denials) = match &session {
-            Some(session) if cluster.is_some() && flows.files.is_empty() => {
-                (session.traffic_with(index)?, Vec::new())
-            }
+            Some(session) if cluster.is_some() && flows.files.is_empty() => (
+                session.traffic_with(index)?,
+                crate::wiring::drops::of_agent(&with_store, &mut notes),
+            ),
             None if flows.files.is_empty() => {
                 (RecordedTraffic::of_cluster(&[], index, None), Vec::new())
             }
@@ -162,6 +164,7 @@ impl Inventory {
             input: input.clone(),
             traffic,
             denials,
+            recording_flags: flows.flags(),
             declared,
             declarations,
             unrendered,
@@ -250,6 +253,7 @@ impl Inventory {
                 Some(folder) => vec!["--dir".to_owned(), folder.display().to_string()],
                 None => self.global.store_flags(),
             },
+            recording_flags: self.recording_flags.clone(),
             object_files: [
                 ("--cluster-state", &self.input.state.cluster_state),
                 ("-f", &self.input.filename),

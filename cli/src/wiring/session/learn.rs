@@ -8,10 +8,10 @@ use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::denials_by_others;
-use netenf_api::Violation;
+use netenf_api::{Mode, Violation};
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
-use netenf_learn::{Limits, Proposals, Timestamp};
+use netenf_learn::{DenialKind, Limits, Proposals, Timestamp};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::merge;
@@ -126,7 +126,7 @@ impl Session {
         state.add(&learned, recorded);
         state.extend_active(times.into_activity(&learned.edges, index));
         state.add_attempts(&learned, index);
-        state.add_denials(denials);
+        state.add_denials(with_known_cause(denials, &learned));
         files.add(state, options.namespace.as_deref(), index);
         changes.apply(&files)?;
         Ok((learned, result))
@@ -222,4 +222,15 @@ impl LearnResult {
         self.counted.extend(open.map(|item| (policy.clone(), item.id.clone())));
         self.totals.uncovered = self.counted.len();
     }
+}
+
+/// Leaves out the drops of which neither the policy nor a deny rule is known. Their proposals have
+/// the condition `Blocked`, and nothing that the folder keeps could explain them.
+fn with_known_cause(mut drops: Vec<Violation>, learned: &LearningResult) -> Vec<Violation> {
+    let by_rule = learned.denials.iter().filter(|denial| denial.kind == Some(DenialKind::Rule));
+    let ports: BTreeSet<_> = by_rule.map(|denial| denial.port).collect();
+    drops.retain(|drop| {
+        drop.decided_by.is_some() || drop.action == Mode::Monitor || ports.contains(&drop.dst_port)
+    });
+    drops
 }

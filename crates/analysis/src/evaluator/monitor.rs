@@ -28,7 +28,7 @@ mod violation;
 
 pub use comparison::{Comparison, DenyingPolicy, describe_edge};
 pub use compiled::Monitor;
-pub use denial_by_others::{denial_to_violation, denials_by_others};
+pub(crate) use denial_by_others::denial_to_violation;
 use in_force::InForce;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};

@@ -8,7 +8,8 @@ use kube::Api;
 use kube::api::Portforwarder;
 use netenf_proto::netenf::v1::controller_client::ControllerClient;
 use netenf_proto::netenf::v1::{
-    ListCountsRequest, ObjectCounts, Role, StatusRequest, StatusResponse,
+    ListCountsRequest, ListDropsRequest, ListDropsResponse, ObjectCounts, Role, StatusRequest,
+    StatusResponse,
 };
 use tonic::transport::{Channel, Endpoint};
 
@@ -78,6 +79,15 @@ impl Agent {
                 .await?
                 .into_inner()
                 .objects)
+        })
+    }
+
+    /// The connections that policies of others have dropped since the agent leads.
+    pub fn drops(&self) -> Result<ListDropsResponse, ClientError> {
+        self.runtime.block_on(async {
+            let replica = self.connect().await?;
+            let answer = replica.call(replica.client.clone().list_drops(ListDropsRequest {})).await;
+            Ok(answer?.into_inner())
         })
     }
 

@@ -7,12 +7,12 @@ use netenf_policy::Protocol;
 
 use super::Learner;
 use super::endpoint::ResolvedEndpoints;
-use crate::classify::SkipReason;
+use crate::classify::{Class, SkipReason};
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{Denied, ReportKind};
 use crate::identity::Identity;
 use crate::observation::{
-    Direction, Entities, FlowEndpoint, Observation, Reporter, TcpFlags, Transport,
+    Direction, Entities, FlowEndpoint, Observation, Provider, Reporter, TcpFlags, Transport,
 };
 use crate::totals::{DenialKey, DenialTotals, ObservationTotals};
 
@@ -64,6 +64,34 @@ impl<D: ClusterLookup> Learner<D> {
             totals.connections += u64::from(connections);
         }
         Err(SkipReason::Denied)
+    }
+
+    /// Counts a connection that a policy would deny if it were enforced. It is learned as well.
+    pub(super) fn add_audited(&mut self, observation: &Observation, class: Class) {
+        let protocol = match class {
+            Class::Open(protocol) => Some(protocol),
+            Class::UnsupportedProtocol => None,
+            Class::Answer(_)
+            | Class::Ambiguous(_)
+            | Class::Reset
+            | Class::Refused(..)
+            | Class::Denied(_)
+            | Class::Unreachable
+            | Class::Skip(_) => return,
+        };
+        // Node agents report our own policies in monitor mode in this way.
+        if observation.provider == Provider::Node || has_unassigned_identity(observation) {
+            return;
+        }
+        let Ok(endpoints) = self.resolve_endpoints(observation) else { return };
+        let key = denial_key(observation, endpoints, protocol);
+        if self.audited.len() >= MAX_DENIALS && !self.audited.contains_key(&key) {
+            return self.count_over_limit("audited connections");
+        }
+        let (totals, connections) =
+            self.audited.entry(key).or_insert((ObservationTotals::EMPTY, 0));
+        totals.add(observation.time);
+        *connections = connections.saturating_add(observation.connections);
     }
 
     /// Whether the identity is an address in the pod range of a node, which no known pod has.

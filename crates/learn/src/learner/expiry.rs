@@ -150,6 +150,10 @@ impl<D: ClusterLookup> Learner<D> {
         change_keys(&mut self.unsupported_protocols, |(source, destination, name)| {
             Some((ids.of(source)?, ids.of(destination)?, name))
         });
+        change_keys(&mut self.audited, |mut key| {
+            (key.edge.0, key.edge.1) = pair(key.edge.0, key.edge.1)?;
+            Some(key)
+        });
         change_keys(&mut self.probes, |(id, port, protocol, address)| {
             Some((ids.of(id)?, port, protocol, address))
         });

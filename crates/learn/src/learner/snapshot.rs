@@ -39,6 +39,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             counters: self.counters.clone(),
             denials: self.denials.share(),
             denial_ids: self.denial_ids.clone(),
+            audited: self.audited.clone(),
             unsupported_protocols: self.unsupported_protocols.clone(),
             probes: self.probes.clone(),
             reporting_nodes: self.reporting_nodes.clone(),

@@ -59,6 +59,12 @@ impl ObservedEdge {
 // === impl Denial ===
 
 impl Denial {
+    /// The [`ObservedEdge::key`] of its connections; `None` without a port.
+    pub fn edge_key(&self) -> Option<u64> {
+        let endpoints = [&self.source.peer, &self.destination.peer].map(peer_key);
+        Some(hash(&(endpoints, self.protocol?, self.port?)))
+    }
+
     /// A stable hash of the denied edge, the side and the policy.
     pub fn key(&self) -> u64 {
         let endpoints = [&self.source.peer, &self.destination.peer].map(peer_key);

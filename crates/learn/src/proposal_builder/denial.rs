@@ -10,7 +10,7 @@ use crate::observation::{DenialKind, Direction, PolicyRef};
 use crate::proposal::{Denial, ObservedEndpoint};
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::proposal_builder::{Sorted, peer, to_timestamp};
-use crate::totals::{DenialTotals, ObservationTotals};
+use crate::totals::{DenialKey, ObservationTotals};
 
 /// Identifies a denial after merging identities: source, destination, direction, protocol, port,
 /// policy, kind and other protocol.
@@ -30,9 +30,30 @@ pub(super) fn merge<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
 ) -> Vec<Denial> {
+    let denials = learner.denials.iter();
+    let totals = denials.map(|denial| (&denial.key, &denial.observations, denial.connections));
+    merge_totals(learner, groups, totals)
+}
+
+/// All denials that were not enforced, sorted.
+pub(super) fn merge_audited<D: ClusterLookup>(
+    learner: &Learner<D>,
+    groups: &IdentityGroups,
+) -> Vec<Denial> {
+    // Goldmane counts no connection that began before its report.
+    let totals =
+        learner.audited.iter().map(|(key, (totals, count))| (key, totals, (*count).max(1)));
+    merge_totals(learner, groups, totals)
+}
+
+fn merge_totals<'a, D: ClusterLookup>(
+    learner: &Learner<D>,
+    groups: &IdentityGroups,
+    denials: impl Iterator<Item = (&'a DenialKey, &'a ObservationTotals, u64)>,
+) -> Vec<Denial> {
     let endpoint = |id| peer::observed_endpoint(learner, groups, groups.representative(id));
     let mut merged: Sorted<MergedKey, (u64, ObservationTotals)> = Sorted::new();
-    for DenialTotals { key, observations, connections } in &learner.denials {
+    for (key, observations, connections) in denials {
         let (source, destination, port, protocol) = key.edge;
         let ids = (groups.representative(source), groups.representative(destination));
         let (source, mut destination) = (endpoint(source), endpoint(destination));
@@ -50,7 +71,7 @@ pub(super) fn merge<D: ClusterLookup>(
             key.other_protocol.clone(),
         );
         let (count, totals) = merged.entry(key).or_insert((0, ObservationTotals::EMPTY));
-        *count += connections;
+        *count = count.saturating_add(connections);
         totals.merge(observations);
     }
     merged.into_iter().map(|(key, (count, totals))| build_denial(key, count, totals)).collect()

@@ -25,6 +25,8 @@ use crate::report::{Check, EdgeState, Severity};
 use crate::rule::{self, WrittenRule};
 use crate::traffic::Link;
 
+mod drops;
+
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, links) = (audit.cluster, &audit.traffic.links);
     if cluster.no_enforcer.is_some() {
@@ -56,6 +58,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             check_link(audit, link, lowest, &mut reported);
         }
     }
+    drops::check(audit);
     // These may be attempts that should fail, so they are no findings.
     let has_open_violation = |link: &Link<'_>| {
         link.violations
@@ -134,12 +137,11 @@ fn check_link(
 ) -> Option<()> {
     let (cluster, edge) = (audit.cluster, &*link.edge);
     let (direction, side) = link.verdict.denials().find(|(_, side)| !side.is_staged)?;
-    let ends = [&edge.source.peer, &edge.destination.peer];
-    let [from, to] = ends.map(|end| end.namespace.as_deref());
-    // Between nodes, neither end has a namespace.
-    [from.or(to), to.or(from)].into_iter().find(|name| cluster.input.reports(*name))?;
+    if !is_reported(cluster, link) {
+        return None;
+    }
     let connection = describe(cluster, link);
-    let [client, server] = [0, 1].map(|end| name(cluster, ends[end], link.members[end]));
+    let [client, server] = names(cluster, link);
     let text = format!("{client} cannot reach {server} on {}", connection.ports);
     if connection.state != EdgeState::WouldDeny
         || may_have_its_address(cluster, link, direction)
@@ -158,14 +160,7 @@ fn check_link(
         ),
     };
     let (object, rule) = cause(&side.decision, direction)?;
-    let sides = link.verdict.denials().filter(|(_, side)| !side.is_staged);
-    let sides: Vec<_> = sides.map(|(direction, _)| direction.name()).collect();
-    let fix = match rule {
-        Some(_) => format!("except {server} on {} from the rule", connection.ports),
-        None => {
-            format!("add an {} rule for {server} on {}", sides.join(" and an "), connection.ports)
-        }
-    };
+    let fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
     let finding = audit.add(
         (Check::DeniedConnection, severity),
         object,
@@ -174,6 +169,35 @@ fn check_link(
     (finding.rule, finding.proposal, finding.identity) = (rule, connection.proposal, vec![text]);
     finding.workloads.extend(link.members.into_iter().flatten());
     Some(())
+}
+
+/// Whether an end of the link is in a namespace that is audited.
+fn is_reported(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
+    let [from, to] =
+        [&link.edge.source, &link.edge.destination].map(|end| end.peer.namespace.as_deref());
+    // Between nodes, neither end has a namespace.
+    [from.or(to), to.or(from)].into_iter().any(|name| cluster.input.reports(name))
+}
+
+/// The names of the client and of the server.
+fn names(cluster: &Cluster<'_>, link: &Link<'_>) -> [String; 2] {
+    let ends = [&link.edge.source.peer, &link.edge.destination.peer];
+    [0, 1].map(|side| match (PeerType::from(&ends[side].kind), ends[side].address) {
+        // A manifest names a node by its address.
+        (PeerType::Node, Some(address)) if !link.is_seen() => address.to_string(),
+        _ => name(cluster, ends[side], link.members[side]),
+    })
+}
+
+/// The change that allows a link to `target`, which is its server and port.
+fn fix(link: &Link<'_>, denying_rule: Option<&str>, target: &str) -> String {
+    if denying_rule.is_some() {
+        return format!("except {target} from the rule");
+    }
+    let is_denied = link.verdict.is_denied();
+    let sides = link.verdict.denials().filter(|(_, side)| side.is_staged != is_denied);
+    let sides: Vec<_> = sides.map(|(direction, _)| direction.name()).collect();
+    format!("add an {} rule for {target}", sides.join(" and an "))
 }
 
 /// Reports a connection whose client is unknown, if no client at all is allowed.

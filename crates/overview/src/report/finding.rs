@@ -24,6 +24,9 @@ pub struct Finding {
     /// The rules to review in its place, as YAML.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proposal: Option<String>,
+    /// The ID of the connection, if a flow source reports that it is dropped or would be.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub connection: Option<String>,
     /// The reason in the annotation that accepts it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub accepted: Option<String>,

@@ -848,6 +848,19 @@ pub struct ObjectCounts {
     #[prost(btree_map = "uint32, uint64", tag = "4")]
     pub counts: ::prost::alloc::collections::BTreeMap<u32, u64>,
 }
+/// Asks for the drops of all namespaces.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListDropsRequest {}
+/// The drops since the controller leads.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListDropsResponse {
+    /// Each as the JSON of a violation in the status of a policy, the latest first.
+    #[prost(string, repeated, tag = "1")]
+    pub drops: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// How many were removed because the list was full.
+    #[prost(uint64, tag = "2")]
+    pub removed: u64,
+}
 /// Whether a controller works.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -1129,6 +1142,31 @@ pub mod controller_client {
                 .insert(GrpcMethod::new("netenf.v1.Controller", "ListCounts"));
             self.inner.unary(req, path, codec).await
         }
+        /// Lists the connections that policies of others have dropped, or would have.
+        pub async fn list_drops(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListDropsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDropsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/netenf.v1.Controller/ListDrops",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("netenf.v1.Controller", "ListDrops"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1171,6 +1209,14 @@ pub mod controller_server {
             request: tonic::Request<super::ListCountsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListCountsResponse>,
+            tonic::Status,
+        >;
+        /// Lists the connections that policies of others have dropped, or would have.
+        async fn list_drops(
+            &self,
+            request: tonic::Request<super::ListDropsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListDropsResponse>,
             tonic::Status,
         >;
     }
@@ -1415,6 +1461,51 @@ pub mod controller_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListCountsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/netenf.v1.Controller/ListDrops" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListDropsSvc<T: Controller>(pub Arc<T>);
+                    impl<
+                        T: Controller,
+                    > tonic::server::UnaryService<super::ListDropsRequest>
+                    for ListDropsSvc<T> {
+                        type Response = super::ListDropsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListDropsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as Controller>::list_drops(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListDropsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -79,6 +79,12 @@ impl ConnectionKey {
         Call::of_violation(policy, violation).key()
     }
 
+    /// The connection of a drop by a policy of others.
+    pub fn of_denial(denial: &Violation) -> Self {
+        let Violation { source, dest, protocol, dst_port, .. } = denial;
+        Call::new(source.clone(), dest.clone(), *protocol, *dst_port).key()
+    }
+
     /// The connection of an uncovered item of `object`; `None` if that has no direction.
     pub fn of_item(object: &Resource, item: &UncoveredPeer) -> Option<Self> {
         Some(Call::of_item(object, item)?.key())
@@ -89,7 +95,7 @@ impl ConnectionKey {
         connection_id(&self.client, &self.server, &self.port())
     }
 
-    fn port(&self) -> String {
+    pub(super) fn port(&self) -> String {
         port_name(self.port, None, self.protocol)
     }
 }

@@ -1,21 +1,18 @@
 //! Compares what a flow source reports with what the policies of network plugins and meshes decide.
 
-use netenf_api::{DecidingPolicy, Mode, Violation};
+use std::collections::HashSet;
+
 use netenf_learn::PolicyRef;
 use netenf_learn::proposal::{Denial, LearningResult, ObservedEdge};
 use netenf_objects::Index;
-use netenf_objects::translation::api_tier;
 use netenf_policy::{DecisionReason, Direction, RuleId};
-use netenf_proposals::render;
 
 use super::traffic::TrafficEvaluator;
-use super::{EndpointCache, Monitor, attempted, denial_by_others};
+use super::{EndpointCache, Monitor, attempted};
 
 /// The result of the comparison.
 #[derive(Debug, Default)]
 pub struct Comparison {
-    /// The denials for which the source names no policy, with the one of others that denies them.
-    pub attributed: Vec<Violation>,
     /// The connections that the source reports as denied, and that the policies allow.
     pub only_reported: Vec<ObservedEdge>,
     /// The connections that the source reports as allowed, and that policies of others deny.
@@ -48,39 +45,34 @@ impl Monitor {
             return comparison;
         }
         let mut evaluator = TrafficEvaluator::resume(self, index, cache);
-        let is_of_others = |reason: &DecisionReason| match reason {
-            DecisionReason::Isolated(policies) => policies
-                .iter()
-                .all(|policy| self.named(policy.key().0, &policy.name).next().is_none()),
-            _ => true,
-        };
         for denial in &learned.denials {
             let Some(edge) = attempted(index, denial) else { continue };
-            match evaluator.denial_in_force(&edge, &sides(denial.direction)) {
-                None => comparison.only_reported.push(edge),
-                Some((direction, reason)) if denial.by.is_none() && is_of_others(&reason) => {
-                    let by = DenyingPolicy::new(direction, reason);
-                    // The violation of a protecting policy names the same rule.
-                    let is_listed = evaluator.violations_of(index, denial).iter().any(|denied| {
-                        denied.mode == Mode::Protect
-                            && (denied.rule.is_some() || denied.isolated_by.is_some())
-                    });
-                    let by = by.filter(|_| !is_listed && !evaluator.is_doubtful(&edge));
-                    comparison.attributed.extend(by.and_then(|by| attribute(denial, &by)));
-                }
-                Some(_) => {}
+            if evaluator.denial_in_force(&edge, &sides(denial.direction)).is_none() {
+                comparison.only_reported.push(edge);
             }
         }
         for edge in learned.edges.iter().filter(|edge| edge.is_learned) {
             let denial = evaluator.denial_in_force(edge, &Direction::BOTH);
-            if denial.is_some_and(|(_, reason)| is_of_others(&reason))
+            if denial.is_some_and(|(_, reason)| self.is_of_others(&reason))
                 && !evaluator.is_doubtful(edge)
             {
                 comparison.only_evaluated.push(edge.clone());
             }
         }
+        if !comparison.only_evaluated.is_empty() {
+            // In an audit mode, the source agrees that the policies deny.
+            let audited: HashSet<u64> =
+                learned.audited.iter().filter_map(Denial::edge_key).collect();
+            comparison.only_evaluated.retain(|edge| !audited.contains(&edge.key()));
+        }
         evaluator.finish(cache);
         comparison
+    }
+
+    /// Whether no monitored policy has a part in a denial.
+    pub(super) fn is_of_others(&self, reason: &DecisionReason) -> bool {
+        let DecisionReason::Isolated(policies) = reason else { return true };
+        policies.iter().all(|policy| self.named(policy.key().0, &policy.name).next().is_none())
     }
 
     /// The policy in force that certainly denies `edge` on the `reported` side, or else on any.
@@ -97,7 +89,7 @@ impl Monitor {
 }
 
 impl DenyingPolicy {
-    fn new(direction: Direction, reason: DecisionReason) -> Option<Self> {
+    pub(super) fn new(direction: Direction, reason: DecisionReason) -> Option<Self> {
         let (object, rule) = match reason {
             DecisionReason::Rule(rule) => (rule.policy.clone(), Some(rule)),
             DecisionReason::Isolated(policies) => (policies.into_iter().next()?, None),
@@ -121,19 +113,6 @@ pub fn describe_edge(edge: &ObservedEdge) -> String {
     format!("{source} -> {destination} {}/{}", edge.port, edge.protocol.name())
 }
 
-fn sides(reported: Option<Direction>) -> Vec<Direction> {
+pub(super) fn sides(reported: Option<Direction>) -> Vec<Direction> {
     reported.map_or(Direction::BOTH.to_vec(), |direction| vec![direction])
-}
-
-fn attribute(denial: &Denial, by: &DenyingPolicy) -> Option<Violation> {
-    let violation = denial_by_others::to_violation(denial, Some(&by.policy))?;
-    let decided_by = violation.decided_by.clone().map(|named| match &by.rule {
-        Some(rule) => DecidingPolicy {
-            tier: api_tier(&rule.tier),
-            rule: u32::try_from(rule.index).ok(),
-            ..named
-        },
-        None => named,
-    });
-    Some(Violation { direction: render::direction(by.direction), decided_by, ..violation })
 }

@@ -1,70 +1,82 @@
-//! Denied connections that the flow source attributes to policies of others.
+//! Connections that policies of others drop, or would drop, in the form of violations.
 
 use netenf_api::{DecidingPolicy, Direction, Mode, Protocol, Tier, Violation, ViolationReason};
 use netenf_learn as learn;
-use netenf_learn::proposal::Denial;
+use netenf_learn::proposal::{Denial, LearningResult};
 use netenf_objects::Index;
+use netenf_objects::translation::api_tier;
 use netenf_proposals::render;
 
-use super::traffic::TrafficEvaluator;
+use super::traffic::{DropCause, TrafficEvaluator};
 use super::violation::{seen_at, without_details};
-use super::{Monitor, MonitoredPolicy};
+use super::{DenyingPolicy, EndpointCache, Monitor};
 
-/// The denials that the flow source attributes to a policy that is not one of
-/// `monitored_policies` and that violate none, in the form of violations.
-/// `decidedBy` names that policy; it is absent for a deny rule that nothing names.
-pub fn denials_by_others(
-    index: &Index,
-    monitored_policies: &[MonitoredPolicy],
-    denials: &[Denial],
-) -> Vec<Violation> {
-    let has_cause =
-        |denial: &&Denial| denial.by.is_some() || denial.kind == Some(learn::DenialKind::Rule);
-    if !denials.iter().any(|denial| has_cause(&denial)) {
-        return Vec::new();
+impl Monitor {
+    /// The denials in `learned` that the monitored policies do not cause.
+    ///
+    /// `action` is `Monitor` for those that were not enforced. `decidedBy` is the policy that the
+    /// source names, or else the one in `index` that denies; it is absent if neither is known.
+    pub fn drops_by_others(
+        &self,
+        index: &Index,
+        learned: &LearningResult,
+        cache: &mut EndpointCache,
+    ) -> Vec<Violation> {
+        let mut drops = self.attribute_drops(index, &learned.denials, Mode::Protect, cache);
+        drops.extend(self.attribute_drops(index, &learned.audited, Mode::Monitor, cache));
+        drops.into_iter().flatten().collect()
     }
-    let monitor = Monitor::new(index, monitored_policies);
-    let mut evaluator = TrafficEvaluator::new(&monitor, index);
-    let by_others = denials.iter().filter(has_cause).filter_map(|denial| {
-        let is_listed = match denial.by.as_deref() {
-            Some(by) => monitored_policies.iter().any(|policy| policy.is_enforced_by(by)),
-            // The comparison with the source names the policy.
-            None => {
-                !index.plugin_policies().is_empty()
-                    && super::attempted(index, denial)
-                        .and_then(|edge| monitor.denying_policy(index, &edge, denial.direction))
-                        .is_some()
-            }
+
+    /// For each of `denials` its drop; `None` if a monitored policy causes it.
+    pub(crate) fn attribute_drops(
+        &self,
+        index: &Index,
+        denials: &[Denial],
+        action: Mode,
+        cache: &mut EndpointCache,
+    ) -> Vec<Option<Violation>> {
+        let mut evaluator = TrafficEvaluator::resume(self, index, cache);
+        let attribute = |denial| match evaluator.cause_of_drop(index, denial, action) {
+            DropCause::Ours => None,
+            DropCause::Evaluated(by) => evaluated_drop(denial, &by, action),
+            DropCause::AsReported => to_violation(denial, denial.by.as_deref(), action),
         };
-        if is_listed || !evaluator.violations_of(index, denial).is_empty() {
-            None
-        } else {
-            denial_to_violation(denial)
-        }
-    });
-    by_others.collect()
+        let drops = denials.iter().map(attribute).collect();
+        evaluator.finish(cache);
+        drops
+    }
 }
 
 /// A reported denial in the form of a violation, whichever policy caused it.
-pub fn denial_to_violation(denial: &Denial) -> Option<Violation> {
-    to_violation(denial, denial.by.as_deref())
+pub(crate) fn denial_to_violation(denial: &Denial) -> Option<Violation> {
+    to_violation(denial, denial.by.as_deref(), Mode::Protect)
 }
 
-pub(super) fn to_violation(denial: &Denial, by: Option<&learn::PolicyRef>) -> Option<Violation> {
+fn evaluated_drop(denial: &Denial, by: &DenyingPolicy, action: Mode) -> Option<Violation> {
+    let mut violation = to_violation(denial, denial.by.as_deref().or(Some(&by.policy)), action)?;
+    if let Some((named, rule)) = violation.decided_by.as_mut().zip(by.rule.as_ref()) {
+        (named.tier, named.rule) = (api_tier(&rule.tier), u32::try_from(rule.index).ok());
+    }
+    Some(Violation { direction: render::direction(by.direction), ..violation })
+}
+
+fn to_violation(denial: &Denial, by: Option<&learn::PolicyRef>, action: Mode) -> Option<Violation> {
     let Denial { source, destination, protocol, port, count, first, last, .. } = denial;
     // Without a reported side, the policy counts as one of the server.
     let direction = denial.direction.map_or(Direction::Ingress, render::direction);
     let peers = [&source.peer, &destination.peer].map(without_details);
     let policy = by.map(ToString::to_string).unwrap_or_default();
-    let key = format!("{policy} {direction} {peers:?} {protocol:?} {port:?}");
+    let suffix = if action == Mode::Monitor { " audited" } else { "" };
+    let key = format!("{policy} {direction} {peers:?} {protocol:?} {port:?}{suffix}");
+    let other_protocol = denial.other_protocol.as_ref().and_then(|name| name.parse().ok());
     Some(Violation {
         id: format!("d{}", learn::name::short_hash(&key)),
         direction,
         source: render::peer(&source.peer),
         dest: render::peer(&destination.peer),
-        protocol: protocol.map_or(Protocol::Other, render::protocol),
+        protocol: protocol.map(render::protocol).or(other_protocol).unwrap_or(Protocol::Other),
         dst_port: port.filter(|port| *port > 0),
-        action: Mode::Protect,
+        action,
         reason: ViolationReason::DeniedByPolicy,
         decided_by: by.map(|by| DecidingPolicy {
             tier: tier(&by.kind),

@@ -30,9 +30,11 @@ use crate::route::Via;
 use crate::route::port_group::ClientKind;
 use crate::route::recorded::RecordedRoute;
 
+mod drop_cause;
 mod reported;
 mod verdict;
 
+pub(super) use drop_cause::DropCause;
 pub use reported::DenialCause;
 pub use verdict::{EdgeVerdict, SideVerdict};
 
@@ -188,14 +190,7 @@ impl<'a> TrafficEvaluator<'a> {
         edge: &ObservedEdge,
         directions: &[Direction],
     ) -> Option<(Direction, DecisionReason)> {
-        let compiled = self.compile(edge);
-        let sides = directions.iter().flat_map(|direction| {
-            Layer::ALL.map(|layer| (*direction, compiled.in_force(layer, *direction)))
-        });
-        let mut sides = sides.filter_map(|(direction, side)| Some((direction, side?)));
-        sides
-            .find(|(_, side)| !side.decision.is_allowed())
-            .map(|(direction, side)| (direction, side.describe().reason))
+        self.compile(edge).denials_in_force(directions).next()
     }
 
     /// Whether a denial of `edge` depends on something that is not known.

@@ -6,6 +6,13 @@ use rstest::rstest;
 use serde_json::json;
 
 use super::*;
+use crate::monitor::MonitoredPolicy;
+
+fn denials_by_others(index: &Index, ours: &[MonitoredPolicy], all: &[Denial]) -> Vec<Violation> {
+    let cache = &mut EndpointCache::default();
+    let drops = Monitor::new(index, ours).attribute_drops(index, all, Mode::Protect, cache);
+    drops.into_iter().flatten().collect()
+}
 
 fn endpoint(name: &str) -> ObservedEndpoint {
     let peer = Peer {

@@ -41,7 +41,24 @@ impl DenialCause {
     }
 }
 
-impl TrafficEvaluator<'_> {
+impl<'a> TrafficEvaluator<'a> {
+    /// The edge of a denial of any protocol; `None` if too little of it is reported.
+    pub(super) fn compile_denial(
+        &mut self,
+        index: &Index,
+        denial: &Denial,
+    ) -> Option<(ObservedEdge, CompiledEdge<'a>)> {
+        if let Some(edge) = attempted(index, denial) {
+            let compiled = self.compile(&edge);
+            return Some((edge, compiled));
+        }
+        denial.other_protocol.as_ref()?;
+        let with_port = Denial { protocol: Some(Protocol::Udp), port: Some(0), ..denial.clone() };
+        let edge = attempted(index, &with_port)?;
+        let compiled = CompiledEdge { transport: Transport::Other, ..self.compile(&edge) };
+        Some((edge, compiled))
+    }
+
     /// The violations for a denial of any protocol.
     pub(in crate::evaluator::monitor) fn violations_of(
         &mut self,
@@ -63,11 +80,7 @@ impl TrafficEvaluator<'_> {
         let name =
             denial.other_protocol.as_ref().filter(|_| denial.kind != Some(DenialKind::Rule))?;
         let other_protocol = Some(name.parse().unwrap_or(netenf_api::Protocol::Other));
-        let edge = attempted(
-            index,
-            &Denial { protocol: Some(Protocol::Udp), port: Some(0), ..denial.clone() },
-        )?;
-        let compiled = CompiledEdge { transport: Transport::Other, ..self.compile(&edge) };
+        let (edge, compiled) = self.compile_denial(index, denial)?;
         let sides = Direction::BOTH
             .into_iter()
             .filter(|side| denial.direction.is_none_or(|known| known == *side));
@@ -175,7 +188,7 @@ impl CompiledEdge<'_> {
     }
 
     /// Our policies in protect mode that restrict the edge on one side, each with its compiled form.
-    fn protecting(
+    pub(super) fn protecting(
         &self,
         side: Direction,
     ) -> impl Iterator<Item = (&Arc<Policy>, &MonitoredPolicy)> {

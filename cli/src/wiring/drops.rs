@@ -1,0 +1,73 @@
+//! Connections that policies of others drop, or would drop.
+//!
+//! A drop has the form of a violation at one end. Its `action` is `Protect` if the connection was
+//! dropped, and `Monitor` if an audit mode or a staged policy let it pass. `decided_by` names the
+//! policy if the source or the objects tell it, and has a rule only if a rule denies.
+
+use netenf_analysis::monitor::MonitoredPolicy;
+use netenf_analysis::violation_list::denials_by_others;
+use netenf_api::Violation;
+use netenf_learn::proposal::LearningResult;
+use netenf_objects::Index;
+use netenf_workflow::{ConnectionGroup, Level, StoreView as _, find_denied_connection};
+
+use super::direct_flows::lacks_agent;
+use super::live_flows;
+use super::session::Session;
+use crate::args::GlobalArgs;
+use crate::error::CommandError;
+use crate::output::pluralize;
+
+/// The drops in `learned` that are no violations of `ours`, which may be empty; the latest first.
+/// Prints nothing.
+pub(crate) fn find(
+    ours: &[MonitoredPolicy],
+    learned: &LearningResult,
+    index: &Index,
+) -> Vec<Violation> {
+    denials_by_others(ours, learned, index).0
+}
+
+/// The drops that `learn` has stored in the folder of `session`, or those that the agent of its
+/// cluster lists. `global` must have the store. Notes what is missing.
+pub(crate) fn stored(
+    global: &GlobalArgs,
+    session: &Session,
+) -> Result<Vec<Violation>, CommandError> {
+    if global.cluster.is_none() {
+        return session.denied_by_others();
+    }
+    let mut notes = Vec::new();
+    let drops = of_agent(global, &mut notes);
+    global.reporter.send(notes.into_iter().map(|note| Level::Note.message(note)));
+    Ok(drops)
+}
+
+/// The drops that the agent lists. It needs the right to forward a port; `notes` says what is missing.
+pub(crate) fn of_agent(global: &GlobalArgs, notes: &mut Vec<String>) -> Vec<Violation> {
+    let answer = match live_flows::agent(global).and_then(|agent| agent.drops()) {
+        Ok(answer) => answer,
+        Err(_) if lacks_agent(global) => return Vec::new(),
+        Err(cause) => {
+            notes.push(format!("left out: drops by policies of others; {cause}"));
+            return Vec::new();
+        }
+    };
+    let drops: Vec<Violation> =
+        answer.drops.iter().filter_map(|json| serde_json::from_str(json).ok()).collect();
+    let removed = usize::try_from(answer.removed).unwrap_or(usize::MAX);
+    if let count @ 1.. = removed.saturating_add(answer.drops.len() - drops.len()) {
+        let drops = pluralize(count, "older drop");
+        notes.push(format!("left out: {drops} by policies of others; the agent's list is full"));
+    }
+    drops
+}
+
+/// The connection among `drops` with this ID, which may be shortened; `None` if there is none. Its
+/// `members` are the drops at both ends, and at all ports if `is_scan`. Fails if the ID is ambiguous.
+pub(crate) fn with_id<'a>(
+    drops: &'a [Violation],
+    id: &str,
+) -> Result<Option<ConnectionGroup<&'a Violation>>, CommandError> {
+    Ok(find_denied_connection(drops, id)?)
+}

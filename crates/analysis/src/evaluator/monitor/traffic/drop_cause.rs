@@ -1,0 +1,110 @@
+//! Finds whose policy caused a denial that a flow source reports.
+
+use netenf_api::Mode;
+use netenf_learn::proposal::Denial;
+use netenf_learn::{DenialKind, PolicyRef};
+use netenf_objects::Index;
+use netenf_policy::{DecisionReason, Direction, Layer};
+
+use super::{CompiledEdge, TrafficEvaluator};
+use crate::monitor::comparison::sides;
+use crate::monitor::{DeniedTraffic, DenyingPolicy};
+
+/// The cause of a reported denial.
+pub(in crate::evaluator::monitor) enum DropCause {
+    /// A monitored policy, or a restart of the network plugin.
+    Ours,
+    /// A policy of others that is among the objects.
+    Evaluated(DenyingPolicy),
+    /// A policy of others, of which only the source may know more.
+    AsReported,
+}
+
+impl TrafficEvaluator<'_> {
+    /// The cause of `denial`. `action` is `Monitor` if the connection passed nevertheless.
+    pub(in crate::evaluator::monitor) fn cause_of_drop(
+        &mut self,
+        index: &Index,
+        denial: &Denial,
+        action: Mode,
+    ) -> DropCause {
+        let violations = match action {
+            Mode::Protect => self.violations_of(index, denial),
+            Mode::Monitor => Vec::new(),
+        };
+        let Some(by) = denial.by.as_deref() else {
+            return self.cause_of_unnamed_drop(index, denial, &violations);
+        };
+        let mut ours = self.monitor.named(by.namespace.as_deref().unwrap_or_default(), &by.name);
+        if !violations.is_empty() || ours.any(|policy| policy.is_enforced_by(by)) {
+            return DropCause::Ours;
+        }
+        self.compile_denial(index, denial)
+            .and_then(|(_, compiled)| compiled.rule_of(by, &sides(denial.direction)))
+            .map_or(DropCause::AsReported, DropCause::Evaluated)
+    }
+
+    fn cause_of_unnamed_drop(
+        &mut self,
+        index: &Index,
+        denial: &Denial,
+        violations: &[DeniedTraffic],
+    ) -> DropCause {
+        let Some((edge, compiled)) = self.compile_denial(index, denial) else {
+            return DropCause::AsReported;
+        };
+        let (sides, is_rule) = (sides(denial.direction), denial.kind == Some(DenialKind::Rule));
+        // A policy that only isolates the pod does not explain the drop of a deny rule.
+        let explanation = compiled
+            .denials_in_force(&sides)
+            .find(|(_, reason)| !is_rule || matches!(reason, DecisionReason::Rule(_)))
+            .filter(|_| self.doubt(&edge, &compiled).is_none());
+        if let Some((direction, reason)) = explanation {
+            // The violation of a protecting policy names the same policy.
+            let is_listed = violations.iter().any(|denied| {
+                denied.mode == Mode::Protect
+                    && (denied.rule.is_some() || denied.isolated_by.is_some())
+            });
+            if is_listed || !self.monitor.is_of_others(&reason) {
+                return DropCause::Ours;
+            }
+            return DenyingPolicy::new(direction, reason)
+                .map_or(DropCause::AsReported, DropCause::Evaluated);
+        }
+        let is_protected = sides.iter().any(|side| compiled.protecting(*side).next().is_some());
+        let may_be_ours = is_protected || self.resolver.is_during_restart(&edge);
+        if !violations.is_empty() || (may_be_ours && !is_rule) {
+            DropCause::Ours
+        } else {
+            DropCause::AsReported
+        }
+    }
+}
+
+impl CompiledEdge<'_> {
+    /// The reason of each side and layer in which the policies in force deny the edge.
+    pub(super) fn denials_in_force(
+        &self,
+        directions: &[Direction],
+    ) -> impl Iterator<Item = (Direction, DecisionReason)> {
+        let all = directions.iter().flat_map(|side| Layer::ALL.map(|layer| (*side, layer)));
+        all.filter_map(|(direction, layer)| {
+            let side =
+                self.in_force(layer, direction).filter(|side| !side.decision.is_allowed())?;
+            Some((direction, side.describe().reason))
+        })
+    }
+
+    /// The rule by which `policy` denies the edge, or would if it were not staged.
+    fn rule_of(&self, policy: &PolicyRef, directions: &[Direction]) -> Option<DenyingPolicy> {
+        let mut all = directions.iter().flat_map(|side| Layer::ALL.map(|layer| (*side, layer)));
+        all.find_map(|(direction, layer)| {
+            let staged = self.staged(layer, direction).map(|(_, side)| side);
+            let decisions = self.in_force(layer, direction).into_iter().chain(staged);
+            let rule = decisions.filter_map(super::SideDecision::denying_rule).find(|rule| {
+                rule.policy.namespace == policy.namespace && rule.policy.name == policy.name
+            })?;
+            DenyingPolicy::new(direction, DecisionReason::Rule(rule))
+        })
+    }
+}
