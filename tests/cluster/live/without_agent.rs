@@ -90,11 +90,7 @@ fn recent_and_new_flows_of_relay_need_only_the_documented_rights() {
     let (hubble, _forwarded) = shop.relay(&hubble::Options::default());
     let (node, flows) = (hubble.node(0), &shop.flows);
     shop.deny_ingress("hand-written");
-    let denied = |port, name| {
-        let policy = json!({"kind": "NetworkPolicy", "namespace": "shop", "name": name});
-        with(flows.hubble_denied(port), &json!({"ingress_denied_by": [policy]}))
-    };
-    node.send(&[flows.hubble(5432), denied(22, "hand-written")]).unwrap();
+    node.send(&[flows.hubble(5432), flows.hubble_denied(22)]).unwrap();
     let kim = shop.plane.user("kim", None).unwrap();
     let run = |words: &str| shop.start_as(&kim, words);
     run("flows").ends(3, &["forbidden", "get services, list pods"]);
@@ -134,11 +130,13 @@ fn recent_and_new_flows_of_relay_need_only_the_documented_rights() {
     watch.expect("hand-written");
     shop.kubectl("shop").run("delete networkpolicy hand-written");
     shop.deny_ingress("renamed");
-    node.send(&[denied(2323, "renamed")]).unwrap();
+    node.send(&[flows.hubble_denied(2323)]).unwrap();
     follow.expect("2323/TCP");
     watch.expect("renamed");
     assert_eq!(follow.stop(Signal::TERM).matches("5432/TCP").count(), 1);
-    assert_eq!(watch.stop(Signal::TERM).matches("hand-written").count(), 1);
+    watch.expect("--into");
+    let text = watch.stop(Signal::TERM);
+    assert_eq!(text.matches(" 22/TCP").count(), 1, "{text}");
 }
 
 #[test]

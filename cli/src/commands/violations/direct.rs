@@ -76,12 +76,15 @@ impl Args {
         is_selected: impl Fn(&Violation) -> bool,
     ) -> Result<Exit, CommandError> {
         let mut watch = DropWatch::new(DirectLearner::load(source, &self.recording)?, &is_selected);
-        let mut widths = Vec::new();
+        let (mut widths, mut has_hint) = (Vec::new(), false);
         source.read(Extent::Endless, &Interrupt::default(), |event| {
             let changed = watch.add(&event);
             let is_list = matches!(event, Event::CaughtUp);
             if !changed.is_empty() && (!is_list || self.watch.has_list()) {
                 self.print_changes(global, (&[], &changed), &mut widths)?;
+                if !std::mem::replace(&mut has_hint, true) {
+                    self.report_drop_hint(&changed);
+                }
             }
             if is_list {
                 super::watch::report_start(global);
