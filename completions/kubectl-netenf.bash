@@ -1626,7 +1626,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__check)
-            opts="-f -k -o -n -A -s -v -h --from --to --all --dry-run --filename --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --from --to --all --expect --dry-run --filename --cluster-state --kustomize --chart --release --chart-version --values --set --render --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1637,6 +1637,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --to)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                --expect)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -1697,11 +1701,11 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --output)
-                    COMPREPLY=($(compgen -W "json" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "json junit" -- "${cur}"))
                     return 0
                     ;;
                 -o)
-                    COMPREPLY=($(compgen -W "json" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "json junit" -- "${cur}"))
                     return 0
                     ;;
                 --dir)

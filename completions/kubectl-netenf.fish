@@ -1512,6 +1512,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l expect -d 'File with the connections that must be allowed and denied; - is standard input' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
@@ -1537,7 +1538,8 @@ ovn-kubernetes\t''
 weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json' -r -f -a "json\t'JSON'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s o -l output -d 'Output: json, or with --expect junit' -r -f -a "json\t''
+junit\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r

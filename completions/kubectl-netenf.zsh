@@ -1446,6 +1446,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '--from=[Source of the connection]:ENDPOINT:_default' \
 '--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
+'(--from --to --all)--expect=[File with the connections that must be allowed and denied; - is standard input]:FILE:_files' \
 '*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
@@ -1460,8 +1461,8 @@ _arguments "${_arguments_options[@]}" : \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
-'-o+[Output\: json]:FORMAT:((json\:"JSON"))' \
-'--output=[Output\: json]:FORMAT:((json\:"JSON"))' \
+'-o+[Output\: json, or with --expect junit]:FORMAT:(json junit)' \
+'--output=[Output\: json, or with --expect junit]:FORMAT:(json junit)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \

@@ -71,6 +71,13 @@ impl CommandError {
         self
     }
 
+    /// The same error about a `place` in a file, which makes it one of the input.
+    pub(crate) fn at(mut self, place: &str) -> Self {
+        self.0.exit = Exit::Failed;
+        self.0.message = format!("{place}: {}", self.0.message);
+        self
+    }
+
     /// The exit code.
     pub(crate) fn exit(&self) -> Exit {
         self.0.exit

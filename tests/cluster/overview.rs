@@ -42,6 +42,14 @@ fn a_kubeconfig_is_enough_and_missing_rights_are_named() {
         "allow"
     );
     assert_eq!(run(admin, "explain deploy/db -n shop").0, 0);
+    let file = tempfile::NamedTempFile::new().unwrap();
+    for (list, code) in [("allow", 0), ("deny", 1)] {
+        std::fs::write(&file, format!("{list}: [{{from: deploy/web, to: 'deploy/db:1'}}]"))
+            .unwrap();
+        let (exit, output, ..) =
+            run(admin, &format!("check -n shop --expect {}", file.path().display()));
+        assert_eq!(exit, code, "{output}");
+    }
     shop.apply(&json!({
         "apiVersion": "v1", "kind": "Service", "metadata": {"name": "db"},
         "spec": {"selector": {"app": "db"}, "ports": [{"port": 80, "targetPort": 5432}]},

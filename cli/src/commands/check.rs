@@ -1,5 +1,7 @@
 //! `check`: evaluates one connection and shows which rules decide.
 
+use std::path::PathBuf;
+
 use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Lookup, Query, QueryAnswer, Verdict};
 use netenf_api::Tier as ApiTier;
@@ -10,10 +12,11 @@ use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, colored, escaped, pluralize, print};
+use crate::output::{self, colored, escaped, pluralize, print};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod all;
+mod expect;
 
 /// Check whether policies allow a connection, and show which rules decide
 ///
@@ -27,7 +30,11 @@ mod all;
 /// address, a CIDR outside the cluster, a domain name, world, host or apiserver. The destination
 /// can also be a Service: [NAMESPACE/]svc/NAME, its address or its DNS name. Services, node ports
 /// and host ports are followed to the pods that accept the connection. If an endpoint has several
-/// pods, the connection must be allowed for all of them.
+/// pods, the connection must be allowed for all of them; otherwise it is denied or partly allowed.
+///
+/// --expect checks a YAML file with the lists allow and deny, whose entries have from, to and
+/// except. Every pair must have that verdict, and a deny without a port covers all ports. It exits
+/// with 1 if an entry fails, which it also does if an end matches nothing or a verdict is unknown.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Check a connection with the policies that protect
@@ -37,30 +44,49 @@ mod all;
   kubectl netenf check --from world --to deployment/web:53/UDP -n shop --cluster-state state.yaml
 
   # Check a policy before you apply it
-  kubectl netenf check --from shop/sts/db --to 1.1.1.1:443 -f policy.yaml --cluster-state state.yaml")]
+  kubectl netenf check --from shop/sts/db --to 1.1.1.1:443 -f policy.yaml --cluster-state state.yaml
+
+  # In CI: check what must work and what must never
+  kubectl netenf check --expect expect.yaml -f manifests -o junit")]
 pub(crate) struct Args {
     /// Source of the connection
-    #[arg(long, value_name = "ENDPOINT", required_unless_present = "all")]
+    #[arg(long, value_name = "ENDPOINT", required_unless_present_any = ["all", "expect"])]
     from: Option<String>,
     /// Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses
     /// in brackets
-    #[arg(long, value_name = "ENDPOINT:PORT", required_unless_present = "all")]
+    #[arg(long, value_name = "ENDPOINT:PORT", required_unless_present_any = ["all", "expect"])]
     to: Option<String>,
     /// List allowed and denied connections between workloads, as test cases for a cluster
     #[arg(long, conflicts_with_all = ["from", "to"])]
     all: bool,
+    /// File with the connections that must be allowed and denied; - is standard input
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "to", "all"])]
+    expect: Option<PathBuf>,
     /// With --all, only list the cases; this is also the default, as no packet is ever sent
     #[arg(long, requires = "all", hide = true)]
     dry_run: bool,
     #[command(flatten)]
     input: PolicyInput,
-    /// Output: json
+    /// Output: json, or with --expect junit
     #[arg(short, long, value_enum, value_name = "FORMAT")]
-    output: Option<JsonFormat>,
+    output: Option<Format>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
+enum Format {
+    Json,
+    Junit,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if let Some(file) = &args.expect {
+        return expect::run(global, args, file);
+    }
+    if args.output == Some(Format::Junit) {
+        return Err(CommandError::usage("-o junit needs --expect")
+            .with_hint("add --expect FILE, or use -o json"));
+    }
     let (Some(from), Some(to)) = (&args.from, &args.to) else { return all::run(global, args) };
     let (destination, port, protocol) = parse_destination(to)?;
     let global = &args.input.with_store(global)?;
@@ -72,7 +98,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     answer.notes.iter().for_each(|note| report_note(note));
     print(&match args.output {
         None => text(&query, &answer),
-        Some(JsonFormat::Json) => output::json(&as_json(&query, &answer, &policies.ignored()))?,
+        Some(_) => output::json(&as_json(&query, &answer, &policies.ignored()))?,
     })?;
     let exit = match answer.verdict {
         Verdict::Allowed => Exit::Done,
@@ -109,7 +135,7 @@ pub(super) fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), Com
 }
 
 fn text(query: &Query, answer: &QueryAnswer) -> String {
-    let (verdict, colour) = verdict_text(answer.verdict);
+    let (verdict, colour) = answer_text(answer);
     let protocol = query.protocol.name();
     let connection = format!("{} -> {} {}/{protocol}", query.from, query.to, query.port);
     let mut text = format!("{}  {}", colored(colour, verdict), escaped(&connection));
@@ -121,7 +147,14 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
         lines.push(format!("for example {example}"));
     } else if answer.families.is_none() && answer.denied > 0 && answer.denied < answer.pairs {
         let pairs = pluralize(answer.pairs, "pair");
-        lines.push(format!("for {} of {pairs} of endpoints, for example {example}", answer.denied));
+        lines.push(format!(
+            "denied for {} of {pairs} of endpoints, for example {example}",
+            answer.denied
+        ));
+        let allowed = answer.allowed_pair.iter().map(|pair| pair.each_ref().map(endpoint_name));
+        lines.extend(
+            allowed.map(|[client, server]| format!("allowed for example for {client} -> {server}")),
+        );
     }
     for line in lines {
         text.push_str(&format!("\n  {}", escaped(&line)));
@@ -145,13 +178,8 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
 
 fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
     let Explanation { egress, ingress } = &answer.explanation;
-    let name_of = |verdict| match verdict {
-        Verdict::Allowed => verdict_name(true),
-        Verdict::Denied => verdict_name(false),
-        Verdict::Unknown => "unknown",
-    };
     let lookup = answer.lookup.as_ref().map(|Lookup { name, verdict, reason }| {
-        json!({"name": name, "verdict": name_of(*verdict), "reason": reason})
+        json!({"name": name, "verdict": json_verdict(*verdict), "reason": reason})
     });
     let families = answer.families.map(|families| {
         json!({ "IPv4": verdict_name(families.ipv4), "IPv6": verdict_name(families.ipv6) })
@@ -161,16 +189,34 @@ fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
         "to": query.to,
         "port": query.port,
         "protocol": query.protocol.name(),
-        "verdict": name_of(answer.verdict),
+        "verdict": json_verdict(answer.verdict),
         "egress": decision_json(egress),
         "ingress": decision_json(ingress),
         "pairs": answer.pairs,
         "denied": answer.denied,
+        "partlyAllowed": answer.allowed_pair.is_some(),
         "families": families,
         "lookup": lookup,
         "remarks": answer.remarks,
         "leftOut": left_out,
     })
+}
+
+fn json_verdict(verdict: Verdict) -> &'static str {
+    match verdict {
+        Verdict::Allowed => verdict_name(true),
+        Verdict::Denied => verdict_name(false),
+        Verdict::Unknown => "unknown",
+    }
+}
+
+/// The words for an answer, and their colour.
+fn answer_text(answer: &QueryAnswer) -> (&'static str, u8) {
+    if answer.allowed_pair.is_some() {
+        ("partly allowed", 33)
+    } else {
+        verdict_text(answer.verdict)
+    }
 }
 
 /// The word for a verdict, and its colour.

@@ -114,8 +114,9 @@ fn allows_only_if_all_pairs_of_endpoints_are_allowed() {
     insta::assert_snapshot!(check(&environment, "--from 203.0.113.0/24 --to shop/sts/db:5432"), @"
     exit 1
     ----- stdout -----
-    denied  203.0.113.0/24 -> shop/statefulset/db 5432/TCP
-      for 1 of 2 pairs of endpoints, for example 203.0.113.128 -> shop/pod/db-0
+    partly allowed  203.0.113.0/24 -> shop/statefulset/db 5432/TCP
+      denied for 1 of 2 pairs of endpoints, for example 203.0.113.128 -> shop/pod/db-0
+      allowed for example for 203.0.113.0 -> shop/pod/db-0
       egress   allow  not a pod: no policy applies to it
       ingress  deny   no rule of NetworkPolicy shop/db allows it
                       nearest: NetworkPolicy shop/db rule 1, but its address is excepted
@@ -124,7 +125,7 @@ fn allows_only_if_all_pairs_of_endpoints_are_allowed() {
     exit 1
     ----- stdout -----
     denied  namespace/shop -> shop/statefulset/db 5432/TCP
-      for 4 of 5 pairs of endpoints, for example shop/pod{app=report} -> shop/pod/db-0
+      denied for 4 of 5 pairs of endpoints, for example shop/pod{app=report} -> shop/pod/db-0
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
                       nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
@@ -152,8 +153,9 @@ fn accepts_nodes_and_the_api_server_as_endpoints() {
     insta::assert_snapshot!(check(&environment, "--from host --to shop/sts/db:5432"), @"
     exit 1
     ----- stdout -----
-    denied  host -> shop/statefulset/db 5432/TCP
-      for 1 of 2 pairs of endpoints, for example node/n1 -> shop/pod/db-0
+    partly allowed  host -> shop/statefulset/db 5432/TCP
+      denied for 1 of 2 pairs of endpoints, for example node/n1 -> shop/pod/db-0
+      allowed for example for node/n2 -> shop/pod/db-0
       egress   allow  not a pod: no policy applies to it
       ingress  deny   no rule of NetworkPolicy shop/db allows it
                       nearest: NetworkPolicy shop/db rule 0, but not this peer
@@ -289,6 +291,7 @@ fn json_names_the_deciding_rule() {
       "leftOut": [],
       "lookup": null,
       "pairs": 1,
+      "partlyAllowed": false,
       "port": 5432,
       "protocol": "TCP",
       "remarks": [],
@@ -427,6 +430,7 @@ fn reports_policies_that_it_cannot_evaluate() {
       ],
       "lookup": null,
       "pairs": 1,
+      "partlyAllowed": false,
       "port": 8080,
       "protocol": "TCP",
       "remarks": [],

@@ -43,7 +43,7 @@ fn names_the_address_family_that_is_denied() {
     insta::assert_snapshot!(environment.run(check), @"
     exit 1
     ----- stdout -----
-    denied  shop/pod/web -> shop/pod/db 80/TCP
+    partly allowed  shop/pod/web -> shop/pod/db 80/TCP
       IPv4 allowed, IPv6 denied
       egress   allow  NetworkPolicy shop/web rule 0
       ingress  deny   no rule of NetworkPolicy shop/db allows it

@@ -100,7 +100,8 @@ fn checks_and_explains_every_set_of_manifests() {
             let run = run_on_set(&environment, &["check", "--from", &source, "--to", &to], &set);
             let verdicts: Vec<&str> =
                 run.stdout.lines().filter(|line| !line.starts_with(' ')).collect();
-            let word = if run.code == 0 { "allowed" } else { "denied" };
+            let denial = if run.stdout.starts_with("partly") { "partly allowed" } else { "denied" };
+            let word = if run.code == 0 { "allowed" } else { denial };
             let verdict = format!("{word}  {source} -> {destination} 80/TCP");
             assert_eq!(verdicts, [verdict], "{set:?}: {run}");
             checked += 1;

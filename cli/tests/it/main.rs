@@ -19,6 +19,7 @@ mod audit;
 mod candidates;
 mod check;
 mod check_answers;
+mod check_expect;
 mod cilium_recording;
 mod compatibility;
 mod completion;

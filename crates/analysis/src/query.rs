@@ -31,6 +31,7 @@ mod answer;
 mod cluster_name;
 mod connection;
 mod destination;
+pub mod expectation;
 mod identity;
 pub mod ignored;
 mod network_note;

@@ -20,3 +20,4 @@ mod wording;
 pub use diagram::{dot, is_too_large_for_mermaid, mermaid};
 pub use page::html;
 pub use picture::svg;
+pub use wording::xml as escaped_xml;

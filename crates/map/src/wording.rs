@@ -17,7 +17,7 @@ const MAX_LABEL: usize = 18;
 const MAX_LINE: usize = 21;
 
 /// `text` for the content and the attributes of XML and HTML.
-pub(crate) fn xml(text: &str) -> String {
+pub fn xml(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     for letter in escaped_line(text).chars() {
         match letter {

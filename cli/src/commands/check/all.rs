@@ -5,10 +5,10 @@ use netenf_analysis::test_case::{self, TestCase};
 use netenf_learn::Workload;
 use serde_json::{Value, json};
 
-use super::{Args, as_json, verdict_text};
+use super::{Args, answer_text, as_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, Table, print, report};
+use crate::output::{self, Table, print, report};
 
 pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &args.input.with_store(global)?;
@@ -28,7 +28,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     print(&match args.output {
         None => table(&cases).text(true),
-        Some(JsonFormat::Json) => {
+        Some(_) => {
             let left_out = policies.ignored();
             let items: Vec<Value> =
                 cases.iter().map(|(query, answer)| as_json(query, answer, &left_out)).collect();
@@ -45,7 +45,7 @@ fn table(cases: &[(Query, QueryAnswer)]) -> Table {
     let mut table = Table::new(&["FROM", "TO", "PORT", "VERDICT"]);
     for (query, answer) in cases {
         let port = format!("{}/{}", query.port, query.protocol.name());
-        let (verdict, _) = verdict_text(answer.verdict);
+        let (verdict, _) = answer_text(answer);
         table.row(vec![query.from.to_string(), query.to.clone(), port, verdict.to_owned()]);
     }
     table

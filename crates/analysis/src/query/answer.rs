@@ -19,6 +19,8 @@ pub struct QueryAnswer {
     pub pairs: usize,
     /// Number of them for which the connection is denied.
     pub denied: usize,
+    /// A pair for which it is allowed, if it is denied for others. A pod and itself do not count.
+    pub allowed_pair: Option<[Endpoint; 2]>,
     /// The verdicts of the address families, if these differ.
     pub families: Option<FamilyVerdicts>,
     /// The lookup of the server's name, if the client needs one and the connection is not denied.
@@ -71,6 +73,7 @@ impl QueryAnswer {
             endpoints,
             pairs,
             denied,
+            allowed_pair: None,
             families: None,
             lookup: None,
             remarks,

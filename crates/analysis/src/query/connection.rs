@@ -7,7 +7,7 @@ use netenf_policy::{Endpoint, Protocol};
 
 use super::destination::{Destination, Target};
 use super::{FamilyVerdicts, QueryAnswer, Verdict};
-use super::{QueryContext, network_note};
+use super::{QueryContext, ResolvedEndpoints, network_note};
 use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::evaluator::connection::sidecar::ControlPlanes;
@@ -29,12 +29,20 @@ pub struct Query {
     /// A note for the user about how the query was understood.
     pub note: Option<String>,
     /// The server's endpoints, with their ports after translation.
-    targets: Vec<(Target, u16)>,
-    via: Via,
+    pub(super) targets: Vec<(Target, u16)>,
+    pub(super) via: Via,
     /// The name of the server that the client has to resolve, if there is one.
     name: Option<String>,
     /// What differs for clients outside the cluster.
     external_clients: ExternalClients,
+}
+
+/// The endpoints of a query.
+pub(super) struct Ends {
+    pub(super) clients: Vec<Endpoint>,
+    pub(super) servers: Vec<Server>,
+    /// How they were found, in words.
+    pub(super) notes: Vec<String>,
 }
 
 /// Evaluates connections of one protocol.
@@ -70,7 +78,21 @@ impl Query {
         context: &QueryContext<'_>,
         reach: &Reachability,
     ) -> Result<QueryAnswer, QueryError> {
-        let sources = context.resolve(&self.from, reach)?;
+        self.evaluate_between(context, reach, self.ends(context, reach, QueryContext::resolve)?)
+    }
+
+    /// Finds the clients and the servers, each pattern with `resolve`.
+    pub(super) fn ends<'c>(
+        &self,
+        context: &QueryContext<'c>,
+        reach: &Reachability,
+        resolve: impl Fn(
+            &QueryContext<'c>,
+            &EndpointPattern,
+            &Reachability,
+        ) -> Result<ResolvedEndpoints, QueryError>,
+    ) -> Result<Ends, QueryError> {
+        let sources = resolve(context, &self.from, reach)?;
         let mut notes: Vec<String> = sources.note.into_iter().collect();
         notes.extend(network_note::host_network(&self.from, &sources.endpoints));
         let mut servers: Vec<Server> = Vec::new();
@@ -78,7 +100,7 @@ impl Query {
             let endpoints = match target {
                 Target::Endpoint(endpoint) => vec![endpoint.clone()],
                 Target::Pattern(pattern) => {
-                    let found = context.resolve(pattern, reach)?;
+                    let found = resolve(context, pattern, reach)?;
                     notes.extend(found.note);
                     notes.extend(network_note::host_network(pattern, &found.endpoints));
                     found.endpoints
@@ -89,10 +111,8 @@ impl Query {
                 None => servers.push((endpoints, *port)),
             }
         }
-        let is_external = |source: &Endpoint| matches!(source, Endpoint::Address(_));
-        let is_external = sources.endpoints.iter().all(is_external);
         if let ExternalClients::OnNode(node) = &self.external_clients
-            && is_external
+            && are_external(&sources.endpoints)
         {
             servers.retain_mut(|(endpoints, _)| {
                 endpoints.retain(|endpoint| endpoint.node() == Some(node));
@@ -107,15 +127,25 @@ impl Query {
                 ));
             }
         }
+        Ok(Ends { clients: sources.endpoints, servers, notes })
+    }
+
+    /// Evaluates the connection for these endpoints.
+    pub(super) fn evaluate_between(
+        &self,
+        context: &QueryContext<'_>,
+        reach: &Reachability,
+        Ends { clients, servers, mut notes }: Ends,
+    ) -> Result<QueryAnswer, QueryError> {
         let evaluator = Evaluator { context: *context, via: &self.via, protocol: self.protocol };
-        let mut routes = servers.iter().map(|server| evaluator.route(&sources.endpoints, server));
+        let mut routes = servers.iter().map(|server| evaluator.route(&clients, server));
         notes.extend(routes.find_map(|route| route.waypoint).map(|waypoint| {
             format!(
                 "the connection passes the waypoint {}, whose identity the pods see",
                 waypoint.gateway
             )
         }));
-        let answer = evaluator.answer(reach, &sources.endpoints, &servers, notes);
+        let answer = evaluator.answer(reach, &clients, &servers, notes);
         let mut answer = answer.ok_or_else(|| {
             QueryError::not_found(format!(
                 "{} and {} have no addresses of the same family, IPv4 or IPv6",
@@ -135,12 +165,12 @@ impl Query {
             );
             answer.notes.extend(network_note::notes(context.index, reach, endpoints, target));
         }
-        let is_hidden = is_external && self.external_clients == ExternalClients::Hidden;
+        let is_hidden = are_external(&clients) && self.external_clients == ExternalClients::Hidden;
         if is_hidden && answer.verdict == Verdict::Allowed {
             answer.remarks.extend(evaluator.node_denial(reach, &servers));
         }
         if let Some(name) = self.name.as_ref().filter(|_| answer.verdict != Verdict::Denied) {
-            let lookup = lookup::evaluate(context.index, reach, &sources.endpoints, name);
+            let lookup = lookup::evaluate(context.index, reach, &clients, name);
             answer.remarks.extend(lookup.reason.clone());
             answer.lookup = Some(lookup);
         }
@@ -167,7 +197,27 @@ impl Evaluator<'_> {
         let answer = self.check(reach, sources, servers)?;
         let is_partial = answer.outcome() == Outcome::WorksForSome;
         let families = is_partial.then(|| self.family_verdicts(reach, sources, servers)).flatten();
-        Some(QueryAnswer { families, ..QueryAnswer::new(answer, notes) })
+        let allowed_pair = is_partial.then(|| self.allowed_pair(reach, sources, servers)).flatten();
+        Some(QueryAnswer { allowed_pair, families, ..QueryAnswer::new(answer, notes) })
+    }
+
+    /// An answer counts the pairs of one hop, and another hop may deny those that this one allows.
+    fn allowed_pair(
+        &self,
+        reach: &Reachability,
+        sources: &[Endpoint],
+        servers: &[Server],
+    ) -> Option<[Endpoint; 2]> {
+        servers.iter().find_map(|(endpoints, port)| {
+            reach.distinct_pairs(sources, endpoints).into_iter().find(|[client, server]| {
+                let answer = self.check(
+                    reach,
+                    std::slice::from_ref(client),
+                    &[(vec![server.clone()], *port)],
+                );
+                answer.is_some_and(|answer| answer.outcome() == Outcome::Works)
+            })
+        })
     }
 
     fn check(
@@ -218,6 +268,10 @@ impl Evaluator<'_> {
         let (ipv4, ipv6) = (verdict(IpAddr::is_ipv4)?, verdict(IpAddr::is_ipv6)?);
         (ipv4 != ipv6).then_some(FamilyVerdicts { ipv4, ipv6 })
     }
+}
+
+fn are_external(clients: &[Endpoint]) -> bool {
+    clients.iter().all(|client| matches!(client, Endpoint::Address(_)))
 }
 
 #[cfg(test)]

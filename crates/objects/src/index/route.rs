@@ -1,6 +1,7 @@
 //! Where connections to Services, nodes and names of pods go: to which pods or addresses, and on
 //! which port. This follows kube-proxy and the cluster's DNS.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -163,6 +164,17 @@ impl Index {
         transport: (Protocol, u16),
     ) -> Option<Result<Route, NoRoute>> {
         self.route_to_nodes(node, ClientTarget::Name, transport)
+    }
+
+    /// Each port that is forwarded somewhere: those of Services, node ports and host ports.
+    pub fn forwarded_ports(&self) -> BTreeSet<(Protocol, u16)> {
+        let of_services = self.services.values().flat_map(|service| &service.ports);
+        let of_hosts = self.pods.values().flat_map(|pod| &pod.host_ports);
+        of_services
+            .map(|port| (port.protocol, port.port))
+            .chain(self.node_ports.keys().map(|(port, protocol)| (*protocol, *port)))
+            .chain(of_hosts.map(|port| (port.protocol, port.number)))
+            .collect()
     }
 
     /// The domain name that a Service of type `ExternalName` stands for.

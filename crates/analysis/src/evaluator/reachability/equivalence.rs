@@ -14,8 +14,8 @@ use std::sync::{Arc, OnceLock};
 use netenf_policy::dns::DomainName;
 use netenf_policy::endpoint::unrestricted_reason;
 use netenf_policy::{
-    CompiledEndpoint, Direction, Endpoint, Engine, Labels, NamedPort, PairRules, Peer, PodEndpoint,
-    PodTraits, Policy, Selector, Transport, Truth,
+    CompiledEndpoint, DecisionReason, Direction, Endpoint, Engine, Labels, NamedPort, PairRules,
+    Peer, PodEndpoint, PodTraits, Policy, Selector, Transport, Truth,
 };
 
 use super::Reachability;
@@ -148,6 +148,25 @@ impl Reachability {
             }
         }
         classes
+    }
+
+    /// Pairs that stand for all pairs of a client and a server, except for a pod and itself.
+    pub(crate) fn distinct_pairs(
+        &self,
+        clients: &[Endpoint],
+        servers: &[Endpoint],
+    ) -> Vec<[Endpoint; 2]> {
+        // On a route each node has other addresses, such as that of its tunnel.
+        let (nodes, others): (Vec<_>, Vec<_>) =
+            clients.iter().cloned().partition(|client| matches!(client, Endpoint::Node { .. }));
+        let mut clients = self.equivalence_classes(&others);
+        clients.extend(nodes.chunks(1).flat_map(|node| self.equivalence_classes(node)));
+        let servers = self.equivalence_classes(servers);
+        let pairs = representative_pairs(&clients, &servers).filter(|pair| {
+            unrestricted_reason(Direction::Egress, pair.source, pair.destination)
+                != Some(DecisionReason::SamePod)
+        });
+        pairs.map(|pair| [pair.source.clone(), pair.destination.clone()]).collect()
     }
 
     /// The properties that policies can match, for each address family.

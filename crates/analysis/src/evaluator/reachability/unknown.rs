@@ -73,7 +73,8 @@ impl Reachability {
         })
     }
 
-    fn permissive(&self) -> Self {
+    /// The same policies, whose lists of ports count unknown verdicts as allowed.
+    pub(crate) fn permissive(&self) -> Self {
         let engine = Engine::permissive(self.engine.cluster().policies.values().cloned());
         Self { engine: engine.into(), undecided: Undecided::Allowed, ..self.clone() }
     }
