@@ -9,7 +9,7 @@ use netenf_api::Mode;
 use netenf_proposals::lifecycle::{
     DemotionTarget, DenyAll, Resource, ResourceKey, ResourceKind, Stored,
 };
-use netenf_proposals::text::{pluralize, shell_word};
+use netenf_proposals::text::pluralize;
 use netenf_workflow::{
     self as workflow, AllowBy, ConnectionKey, ConnectionRef, Plan, PromoteRequest, StoreView,
 };
@@ -17,7 +17,6 @@ use netenf_workflow::{
 use crate::decision::parse_networks;
 use crate::diff::Diff;
 use crate::line::{Line, Tone};
-use crate::model::{Place, Settings};
 use crate::row::uncovered;
 use crate::write_plan::WritePlan;
 
@@ -88,19 +87,6 @@ pub(crate) enum Scope {
     Name,
     Addresses,
     Networks(Vec<IpNet>),
-}
-
-/// The command that makes the same change in a shell.
-pub fn command_line(settings: &Settings, arguments: &[impl AsRef<str>]) -> Line {
-    let place = match &settings.place {
-        Place::Folder(path) => ["--dir", path],
-        Place::Context(name) => ["--context", name],
-        Place::Server(url) => ["--server", url],
-    };
-    let flags = settings.flags.iter().map(String::as_str);
-    let words: Vec<String> =
-        arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(shell_word).collect();
-    Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
 }
 
 impl Job {

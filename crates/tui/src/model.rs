@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::shell_word;
 use ratatui::layout::{Position, Size};
 
 use crate::command::{Command, Job};
@@ -110,6 +111,23 @@ pub(crate) enum Zoom {
     Normal,
     Large,
     Full,
+}
+
+// === impl Settings ===
+
+impl Settings {
+    /// The command that makes the same change in a shell.
+    pub fn command_line(&self, arguments: &[impl AsRef<str>]) -> Line {
+        let place = match &self.place {
+            Place::Folder(path) => ["--dir", path],
+            Place::Context(name) => ["--context", name],
+            Place::Server(url) => ["--server", url],
+        };
+        let flags = self.flags.iter().map(String::as_str);
+        let words: Vec<String> =
+            arguments.iter().map(AsRef::as_ref).chain(place).chain(flags).map(shell_word).collect();
+        Tone::Accent.line(format!("$ kubectl netenf {}", words.join(" ")))
+    }
 }
 
 // === impl Model ===

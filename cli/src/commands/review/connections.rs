@@ -1,6 +1,6 @@
 //! The connections that `review --plain` decides. Each is a command, which runs after the diff.
 
-use netenf_tui::{Command, Job, Line, Outcome, Settings, Status, Tone, command_line};
+use netenf_tui::{Command, Job, Line, Outcome, Settings, Status, Tone};
 
 use super::job;
 use crate::args::GlobalArgs;
@@ -39,7 +39,7 @@ impl<'a> Connections<'a> {
             Session::open(self.global).map_err(|error| error.describe(&self.global.place()))?;
         let added = added_rules(&session, &command);
         self.preview.extend(added.iter().cloned().chain(outcome.lines));
-        self.preview.push(command_line(self.settings, &command.arguments()));
+        self.preview.push(self.settings.command_line(&command.arguments()));
         self.commands.push((command, added));
         Ok(())
     }
@@ -50,7 +50,7 @@ impl<'a> Connections<'a> {
             self.run(command.clone(), shown).map_err(|error| {
                 let lines = self.commands[position..]
                     .iter()
-                    .map(|(command, _)| command_line(self.settings, &command.arguments()));
+                    .map(|(command, _)| self.settings.command_line(&command.arguments()));
                 lines.fold(error, |error, line| {
                     error.with_hint(format!("still to do: {}", line.text()))
                 })
@@ -69,7 +69,7 @@ impl<'a> Connections<'a> {
         if !command.has_uncovered_connection() {
             report(&format!(
                 "warning: skipped, since the connection has a rule by now: {}",
-                command_line(self.settings, &command.arguments()).text()
+                self.settings.command_line(&command.arguments()).text()
             ));
             return Ok(());
         }

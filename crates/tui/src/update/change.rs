@@ -10,7 +10,7 @@ use netenf_proposals::text::pluralize;
 
 use super::{decide, navigate};
 use crate::action::Action;
-use crate::command::{Command, Job, Outcome, Status, Verb, command_line};
+use crate::command::{Command, Job, Outcome, Status, Verb};
 use crate::dialog::{Control, Question, Step};
 use crate::diff::Diff;
 use crate::line::{Line, Tone};
@@ -33,7 +33,7 @@ pub(super) fn preview_write(model: &mut Model) {
     }
     let scope = namespace.map_or(vec!["-A"], |namespace| vec!["-n", namespace]);
     let mut body = plan.preview();
-    body.push(command_line(&model.settings, &[vec!["review", "--plain"], scope].concat()));
+    body.push(model.settings.command_line(&[vec!["review", "--plain"], scope].concat()));
     let job = Job::Write(plan);
     model.open_dialog(job.title(), body, Control::buttons(vec![('y', "Write", Step::Start(job))]));
 }
@@ -84,7 +84,7 @@ pub(super) fn undo_promotion(model: &mut Model) {
 
 /// Starts the dry run of a command.
 pub(super) fn check(model: &mut Model, command: Command) {
-    let body = vec![command_line(&model.settings, &command.arguments())];
+    let body = vec![model.settings.command_line(&command.arguments())];
     model.effects.push(Effect::DryRun(command.clone()));
     model.open_dialog(command.title(), body, Control::Checking(command, model.now));
 }
@@ -101,7 +101,7 @@ pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outco
         body.splice(0..0, command.added_rules(|key| model.objects.stored(key)));
         body.extend(selected_connection(model, &command));
     }
-    body.push(command_line(&model.settings, &command.arguments()));
+    body.push(model.settings.command_line(&command.arguments()));
     let control = if !outcome.failed_checks.is_empty() {
         Control::ask(Question::Checks(command, Vec::from_iter(outcome.failed_checks)))
     } else if outcome.status != Status::Done {
