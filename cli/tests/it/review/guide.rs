@@ -24,7 +24,7 @@ fn the_guide_shows_the_real_screens() {
     let allow = screenshot("k u a", "Confirm", "up/down scroll");
     tmux.press_until("y", "Allow: done");
     tmux.await_text("+ to external/api.example.com");
-    let rules = screenshot("g j Space", "Writing changes", "1 pending");
+    let rules = screenshot("G k Space", "Writing changes", "1 pending");
     tmux.press_until("Space", "Promoting allows");
     tmux.press_until("p m", "Confirm");
     tmux.press_until("y", "Promote to monitor: done");
