@@ -755,6 +755,33 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l to -d 'The server and the port of its pods: a workload, an address, a CIDR, a domain name or apiserver' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cidr -d 'Allow a CIDR that contains the addresses that were seen (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l except -d 'CIDR that --any leaves out, such as a network of the cluster (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l into -d 'File or repository with your own policies, which gets the rules' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l input-file -d 'File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l provider -d 'Provider that wrote the recording; found from its content by default' -r -f -a "cilium\t'Cilium: Hubble'
+calico\t'Calico: Goldmane'
+istio\t'Istio ambient: ztunnel'
+netenf\t'The agent: flows -o json on a cluster, or node --output'
+gke\t'GKE: network policy log'
+aws\t'EKS: log of the network policy agent'
+envoy\t'Istio sidecars: access log of Envoy'
+plain\t'Any other source, as JSON Lines or CSV'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l exclude -d 'File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l environment -d 'One of the alternatives in a folder, such as production' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l enforcer -d 'The network plugin that enforces the policies; by default it is found among the objects' -r -f -a "antrea\t''
+aws-vpc-cni\t''
+azure-npm\t''
+calico\t''
+cilium\t''
+gke-dataplane-v2\t''
+k3s\t''
+kindnet\t''
+kube-network-policies\t''
+kube-router\t''
+node\t''
+ovn-kubernetes\t''
+weave\t''
+other\t''"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster-state -d 'File or folder with the cluster\'s objects, for the ID of a connection (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -796,6 +823,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l name -d 'Allow the domain name that the pod asked for, wherever it points (Cilium, or install --enforce)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s h -l help -d 'Print help (see more with \'--help\')'

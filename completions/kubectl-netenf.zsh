@@ -690,6 +690,20 @@ _arguments "${_arguments_options[@]}" : \
 '--to=[The server and the port of its pods\: a workload, an address, a CIDR, a domain name or apiserver]:ENDPOINT:PORT:_default' \
 '*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
 '*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
+'(--any --peer)--into=[File or repository with your own policies, which gets the rules]:PATH:_files' \
+'*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
+'--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
+calico\:"Calico\: Goldmane"
+istio\:"Istio ambient\: ztunnel"
+netenf\:"The agent\: flows -o json on a cluster, or node --output"
+gke\:"GKE\: network policy log"
+aws\:"EKS\: log of the network policy agent"
+envoy\:"Istio sidecars\: access log of Envoy"
+plain\:"Any other source, as JSON Lines or CSV"))' \
+'*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
+'--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
+'--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
+'--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, for the ID of a connection (repeatable)]:PLACE:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -731,6 +745,8 @@ never\:"Never"))' \
 '--name[Allow the domain name that the pod asked for, wherever it points (Cilium, or install --enforce)]' \
 '--any[Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller]' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
+'--strict[Fail on the first line that cannot be decoded]' \
+'--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \

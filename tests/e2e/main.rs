@@ -10,6 +10,7 @@ mod cilium;
 mod command_line;
 mod enforcing;
 mod failure;
+mod hand_written;
 mod lasting;
 mod learning;
 mod live_flows;

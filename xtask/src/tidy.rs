@@ -11,7 +11,7 @@ mod import_cycle;
 mod markdown;
 
 /// The crates of this repository that each of them may depend on, tests aside. ARCHITECTURE.md explains them.
-pub const ALLOWED: [(&str, &[&str]); 30] = [
+pub const ALLOWED: [(&str, &[&str]); 31] = [
     ("netenf-policy", &[]),
     ("netenf-learn", &["netenf-policy"]),
     ("netenf-api", &[]),
@@ -68,6 +68,7 @@ pub const ALLOWED: [(&str, &[&str]); 30] = [
         ],
     ),
     ("netenf-map", &["netenf-overview", "netenf-proposals"]),
+    ("netenf-patch", &["netenf-analysis", "netenf-objects", "netenf-policy", "netenf-proposals"]),
     ("netenf-proto", &[]),
     ("netenf-input", &[]),
     ("netenf-tls", &[]),
@@ -140,6 +141,7 @@ pub const ALLOWED: [(&str, &[&str]); 30] = [
             "netenf-map",
             "netenf-objects",
             "netenf-overview",
+            "netenf-patch",
             "netenf-policy",
             "netenf-proposals",
             "netenf-proto",

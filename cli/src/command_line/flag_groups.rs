@@ -3,7 +3,8 @@
 use clap::{Arg, Command};
 
 /// The verbs, or none for all; the heading; and the flags. The first row with a flag counts.
-const GROUPS: [(&str, &str, &str); 19] = [
+const GROUPS: [(&str, &str, &str); 20] = [
+    ("allow", "Changing your own files", "into input-file provider strict exclude environment"),
     ("diff", "Comparing two folders", "base assume-protect"),
     ("diff", "Showing the effect of protect mode", "against-traffic connectivity"),
     ("diff", "Trying a draft", "draft delete fail-on input-file provider strict"),

@@ -12,10 +12,18 @@ use crate::error::{CommandError, Exit};
 use crate::wiring::connections::{ObjectFiles, parse_ids};
 use crate::wiring::session::Session;
 
+mod effect;
+mod into;
+mod request;
+
 /// Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
 ///
 /// A connection is opened at both ends. Name it by --from and --to, or by its ID, which begins with c.
 /// The other IDs change one policy. A workload under a default-deny gets policies of its own.
+///
+/// With --into, your own files get the smallest change that allows the connection, and nothing needs
+/// to be installed. It prints the diff and what else that opens. A policy that other workloads share
+/// gets a new one beside it. What cannot be written is printed, and the exit code is 1.
 ///
 /// IDs are those that diff, violations and the preflight print; the first four characters are
 /// enough if they are unique. By default an external peer is allowed only by the addresses that
@@ -26,6 +34,9 @@ use crate::wiring::session::Session;
 #[command(after_help = "Examples:
   # Allow a connection before it is made for the first time
   kubectl netenf allow --from deployment/web --to statefulset/db:5432 -n shop --dir policies
+
+  # Mend your own policy files, for a connection that violations lists
+  kubectl netenf allow c8d2k1x --into deploy/ -n shop
 
   # Allow an external peer by all addresses that were seen
   kubectl netenf allow u3f9k2a --dir policies
@@ -69,6 +80,8 @@ pub(crate) struct Args {
     #[arg(long, group = "choice")]
     peer: bool,
     #[command(flatten)]
+    into: into::IntoArgs,
+    #[command(flatten)]
     objects: ObjectFiles,
     #[command(flatten)]
     dry_run: DryRunArgs,
@@ -76,6 +89,9 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if let Some(path) = &args.into.path {
+        return args.allow_into(global, path);
+    }
     // An ID needs no namespace, so that of the context does not limit the search.
     let store = &global.with_store()?;
     let connections = args.connections(store)?;
@@ -107,15 +123,16 @@ impl Args {
     fn connections(&self, global: &GlobalArgs) -> Result<Option<Vec<ConnectionRef>>, CommandError> {
         let (Some(from), Some(to)) = (&self.from, &self.to) else { return parse_ids(&self.ids) };
         let (server, port, protocol) = parse_destination(to)?;
-        // Messages name an outside server in this way.
-        let parse = |text: &str| {
-            let is_outside = |rest: &&str| rest.contains(['.', ':']);
-            let text = text.strip_prefix("external/").filter(is_outside).unwrap_or(text);
-            EndpointPattern::parse(text, global.selected_namespace())
-        };
+        let parse =
+            |text| EndpointPattern::parse(without_external(text), global.selected_namespace());
         let (client, server) = (parse(from)?, parse(server)?);
         Ok(Some(vec![ConnectionRef::Ends { client, server, transport: (protocol, port) }]))
     }
+}
+
+/// Removes the prefix with which messages name an outside server.
+fn without_external(endpoint: &str) -> &str {
+    endpoint.strip_prefix("external/").filter(|rest| rest.contains(['.', ':'])).unwrap_or(endpoint)
 }
 
 /// Parses a CIDR. An address without a prefix length is refused, as it is often a mistake.

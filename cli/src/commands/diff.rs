@@ -15,7 +15,7 @@ use crate::wiring::selection::Selection;
 use crate::wiring::session::{self, Session};
 
 mod compare;
-mod connectivity;
+pub(super) mod connectivity;
 mod draft;
 mod external;
 mod format;

@@ -262,11 +262,7 @@ impl Args {
             );
         if !others.is_empty() {
             let command = allow_into("ID").with(self.recording.flags());
-            report_advice(advice![
-                "hint: ",
-                command,
-                " adds the missing rule to the policy files in PATH"
-            ]);
+            report_advice(advice!["hint: to mend your policy files, run ", command]);
         }
         if !by_rule.is_empty() {
             report("hint: where a rule denies, only a change of that rule allows the connection");
@@ -303,7 +299,14 @@ impl Args {
             objects,
             session.find_violations(&policies, &mut outcome, &index),
         );
-        recording_report::report_funnel(&outcome.funnel, &summary);
+        // Without a policy of ours, only flows that are missing matter.
+        let has_store = global.cluster.is_some() || global.folder().is_some();
+        if has_store
+            || outcome.denials.is_empty()
+            || outcome.funnel.errors + outcome.funnel.lost > 0
+        {
+            recording_report::report_funnel(&outcome.funnel, &summary);
+        }
         recording_report::warn_missing_owners(&index);
         recording_report::warn_unknown_workloads(&outcome, &index);
         let (denials, differences) = violation_list::denials_by_others(&policies, &outcome, &index);

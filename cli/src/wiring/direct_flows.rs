@@ -38,7 +38,6 @@ pub(crate) fn lacks_agent(global: &GlobalArgs) -> bool {
 
 /// Reads the recent flows and the objects of the cluster of the kubeconfig. `recording` has the
 /// flags that interpret them; its default will do.
-#[allow(dead_code, reason = "`allow --into` will call it")]
 pub(crate) fn recent(global: &GlobalArgs, recording: &Recording) -> Result<Recent, CommandError> {
     recent_until(&DirectSource::find(global)?, recording, &Interrupt::default())
 }

@@ -90,14 +90,16 @@ enum CompatName {
 // === impl Recording ===
 
 impl Recording {
-    /// Adds the connections and denials of `input` to `state`, and returns the index.
+    /// Adds the connections and denials of `input` to `state`. Returns the index, and the ends of the
+    /// denied connections.
     pub(super) fn add_to(
         input: &FlowInput,
         state: &mut super::learned_state::LearnedState,
         index: Index,
         stored: &[netenf_store::Stored],
         notes: &mut Vec<String>,
-    ) -> Result<Index, CommandError> {
+    ) -> Result<(Index, Vec<netenf_learn::proposal::ObservedEndpoint>), CommandError> {
+        let mut denied_ends = Vec::new();
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
         if recording.is_given() {
@@ -134,8 +136,13 @@ impl Recording {
             notes.extend(describe_unwatched(&index, &objects));
             state.add(&learned, &recorded);
             state.extend_active(times.into_activity(&learned.edges, &index));
+            denied_ends.extend(
+                learned.denials.into_iter().flat_map(|denial| [denial.source, denial.destination]),
+            );
         }
-        Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))
+        let index =
+            Arc::into_inner(index).ok_or_else(|| CommandError::failed("the objects are in use"))?;
+        Ok((index, denied_ends))
     }
 
     /// Only the flows of a period.
@@ -154,7 +161,10 @@ impl Recording {
         for place in &self.state.cluster_state {
             flags.extend(["--cluster-state".to_owned(), place.display().to_string()]);
         }
-        flags.extend(self.state.other_flags());
+        // The path of `allow --into` stands for what is rendered.
+        let state =
+            StateArgs { rendered: netenf_loader::RenderArgs::default(), ..self.state.clone() };
+        flags.extend(state.other_flags());
         flags
     }
 

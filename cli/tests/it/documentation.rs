@@ -13,7 +13,7 @@ fn output_page() -> String {
 
 /// Runs the commands in the console blocks of a page, and returns the page with their real output.
 fn with_real_output(page: &str) -> String {
-    let environment = Environment::of_demo();
+    let environment = Environment::of_whole_demo();
     let mut result = String::new();
     let mut is_console = false;
     let folder = if page.contains("NETENF_DIR") { "policies" } else { "" };

@@ -47,11 +47,19 @@ impl Environment {
         let environment = Self { temp: tempfile::tempdir().unwrap() };
         fs::create_dir(environment.path(".")).unwrap();
         for name in ["flows.jsonl", "later.jsonl", "state.yaml"] {
-            let text = fs::read(repository().join("docs/demo").join(name)).unwrap();
-            fs::write(environment.path(name), text).unwrap();
+            environment.write(name, fs::read(repository().join("docs/demo").join(name)).unwrap());
         }
         environment
             .write("manifests/shop.yaml", include_str!("../../../docs/demo/manifests/shop.yaml"));
+        environment
+    }
+
+    /// Also has the demo's hand-written policy, and the recording of its drops.
+    pub(crate) fn of_whole_demo() -> Self {
+        let environment = Self::of_demo();
+        for name in ["dropped.jsonl", "deploy/api.yaml"] {
+            environment.write(name, fs::read(repository().join("docs/demo").join(name)).unwrap());
+        }
         environment
     }
 

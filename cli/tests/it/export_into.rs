@@ -71,28 +71,28 @@ fn a_network_policy_keeps_its_comments_and_its_order() {
             # The payment provider.
             - ports: [{port: 443}]
               to: [{ipBlock: {cidr: 192.0.2.0/24}}]
-            - ports:
-              - port: 53
-                protocol: TCP
-              - port: 53
-                protocol: UDP
-              to:
-              - namespaceSelector:
-                  matchLabels:
-                    kubernetes.io/metadata.name: kube-system
-                podSelector:
-                  matchLabels:
-                    k8s-app: kube-dns
-            - ports:
-              - port: 8080
-                protocol: TCP
-              to:
-              - namespaceSelector:
-                  matchLabels:
-                    kubernetes.io/metadata.name: shop
-                podSelector:
-                  matchLabels:
-                    app: api
+            - to:
+                  - namespaceSelector:
+                        matchLabels:
+                            kubernetes.io/metadata.name: kube-system
+                    podSelector:
+                        matchLabels:
+                            k8s-app: kube-dns
+              ports:
+                  - port: 53
+                    protocol: TCP
+                  - port: 53
+                    protocol: UDP
+            - to:
+                  - namespaceSelector:
+                        matchLabels:
+                            kubernetes.io/metadata.name: shop
+                    podSelector:
+                        matchLabels:
+                            app: api
+              ports:
+                  - port: 8080
+                    protocol: TCP
 
     # The end.
     ---
@@ -114,7 +114,7 @@ fn a_cilium_policy_gets_all_rules_in_its_language() {
       - toEndpoints:
         - matchLabels:
             k8s-app: kube-dns
-            "k8s:io.kubernetes.pod.namespace": kube-system
+            k8s:io.kubernetes.pod.namespace: kube-system
         toPorts:
         - ports:
           - port: "53"
@@ -140,8 +140,8 @@ fn a_cilium_policy_gets_all_rules_in_its_language() {
       - toEndpoints:
         - matchLabels:
             app: db
-            "k8s:io.cilium.k8s.policy.cluster": east
-            "k8s:io.kubernetes.pod.namespace": data
+            k8s:io.cilium.k8s.policy.cluster: east
+            k8s:io.kubernetes.pod.namespace: data
         toPorts:
         - ports:
           - port: "5432"
@@ -189,9 +189,9 @@ fn other_styles_get_the_same_rules(#[case] old: &str, #[case] new: &str) {
 #[case::more_pods(&CILIUM_POLICY.replace("{'k8s:app': web}", "{}"), "its pod selector")]
 #[case::other_namespace(&CILIUM_POLICY.replace("shop", "bank"), "its namespace")]
 #[case::not_yaml("spec: [", "not valid YAML")]
-#[case::one_line(
-    "{kind: CiliumNetworkPolicy, spec: {endpointSelector: {matchLabels: {app: web}}}}",
-    "line by line"
+#[case::alias(
+    "{kind: CiliumNetworkPolicy, spec: {endpointSelector: {matchLabels: {app: web}}, egress: &rules [{}], ingress: *rules}}",
+    "anchors or aliases"
 )]
 fn a_file_that_does_not_fit_stays_as_it_is(#[case] text: &str, #[case] expected: &str) {
     let environment = with_extended_rules();

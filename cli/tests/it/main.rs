@@ -14,6 +14,7 @@ mod advice;
 mod agreement;
 mod all_commands;
 mod allow;
+mod allow_into;
 mod applications;
 mod audit;
 mod candidates;

@@ -34,13 +34,19 @@ mod destination;
 pub mod expectation;
 mod identity;
 pub mod ignored;
+mod missing_rule;
 mod network_note;
+mod opening;
+mod party;
 mod policies;
 
 pub use crate::evaluator::connection::Verdict;
 pub use crate::evaluator::connection::lookup::Lookup;
 pub use answer::{FamilyVerdicts, QueryAnswer};
 pub use connection::Query;
+pub use missing_rule::{MissingRule, SelectingPolicy, Subject};
+pub use opening::Opening;
+pub(crate) use party::selector_of;
 pub use policies::{
     ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,
     written_authorization_policy,

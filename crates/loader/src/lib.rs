@@ -22,6 +22,6 @@ pub use inputs::{Inputs, Secrets};
 pub use manifests::SourceArgs;
 pub use objects::{ClusterObjects, Request};
 pub use renderer::{RenderArgs, Report};
-pub use repository::RepositoryArgs;
+pub use repository::{Editable, RepositoryArgs};
 pub use state_args::{StateArgs, plugin_parser};
 pub use template::require_rendered;

@@ -25,7 +25,7 @@ use crate::error::LoadError;
 use crate::object_files::read_files;
 use crate::object_source::{self, Origin};
 use crate::renderer::{Renderer, Report};
-use crate::repository::{RepositoryArgs, is_folder};
+use crate::repository::{Editable, RepositoryArgs, is_folder};
 use crate::state_args::StateArgs;
 use crate::template::require_rendered;
 
@@ -99,9 +99,14 @@ impl ClusterObjects {
         let renderers = state.rendered.renderers(namespace.unwrap_or("default"));
         if !files.is_empty() || !renderers.is_empty() {
             let deployed = self.index.deployed();
+            // The files that are judged come first, since only they can be changed.
+            let of_state = std::mem::take(&mut self.namespace_files);
             self.read(files, ("--filename", repository), namespace)?;
             self.render(renderers, namespace, report)?;
             self.index.roll_out(deployed);
+            for (namespace, file) in of_state {
+                self.namespace_files.entry(namespace).or_insert(file);
+            }
         }
         if let (Some(plugin), Enforcer::Absent { why }) =
             (state.enforcer, self.index.enforcer(None, Backend::Kubernetes))
@@ -222,6 +227,24 @@ impl ClusterObjects {
         };
         Err(LoadError::failed(format!("{flag} has no Kubernetes objects: {first}"))
             .with_hint(format!("give the output of {GetState}")))
+    }
+
+    /// Adds the objects that `place` would have if its files had these `texts`.
+    pub fn read_changed(
+        &mut self,
+        place: &Editable,
+        texts: &BTreeMap<PathBuf, String>,
+        namespace: Option<&str>,
+    ) -> Result<(), LoadError> {
+        if is_folder(place.path()) {
+            return self.read_repository(place.path(), &place.args_with(texts), namespace);
+        }
+        for (file, text) in texts {
+            // Reading from memory does not fail.
+            let text = text.trim_start_matches('\u{feff}');
+            drop(self.read_text(&file.display().to_string(), &mut text.as_bytes(), namespace));
+        }
+        Ok(())
     }
 
     /// Adds the objects of a kustomization or a chart.

@@ -20,6 +20,7 @@ use crate::object_files::read_files;
 mod application_set;
 mod chart;
 mod discovery;
+mod editable;
 mod environment;
 mod gitops;
 mod kustomization;
@@ -28,6 +29,7 @@ mod reader;
 mod tree;
 mod variables;
 
+pub use editable::Editable;
 pub(crate) use part::{Manifest, Part};
 
 /// The flags for a folder that is a repository.
@@ -42,6 +44,9 @@ pub struct RepositoryArgs {
     /// One of the alternatives in a folder, such as production
     #[arg(long, value_name = "NAME")]
     pub environment: Option<String>,
+    /// The texts that are read in place of some files, by real path.
+    #[arg(skip)]
+    texts: Arc<BTreeMap<PathBuf, String>>,
     /// Copies share it, so that each folder is rendered once.
     #[arg(skip)]
     opened: Arc<Mutex<BTreeMap<PathBuf, Arc<Repository>>>>,
@@ -94,7 +99,7 @@ impl RepositoryArgs {
         if let Some(known) = opened.get(folder) {
             return Ok(Arc::clone(known));
         }
-        let tree = tree::Tree::scan(folder, &self.exclude)?;
+        let tree = tree::Tree::scan(folder, &self.exclude, &self.texts)?;
         let found = discovery::discover(&tree, self.render, namespace.unwrap_or("default"))?;
         let discovery::Found { parts, is_plain, mut notes } = found;
         let environments = environment::group(&parts);

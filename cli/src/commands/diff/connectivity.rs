@@ -138,7 +138,7 @@ fn ports(change: &ReachabilityChange) -> String {
     }
 }
 
-pub(super) fn text(changes: &[ReachabilityChange]) -> String {
+pub(crate) fn text(changes: &[ReachabilityChange]) -> String {
     let endpoints: Vec<String> = changes
         .iter()
         .map(|change| {

@@ -16,6 +16,7 @@ use netenf_analysis::unused::Usage;
 use netenf_api::{Mode, Violation};
 use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::ClusterLookup as _;
+use netenf_learn::proposal::ObservedEndpoint;
 use netenf_loader::ClusterObjects;
 use netenf_loader::object_source;
 use netenf_objects::diagnostic::Effect;
@@ -34,6 +35,7 @@ use crate::wiring::recording::Recording;
 use crate::wiring::session::Session;
 
 mod draft;
+mod editing;
 
 pub(crate) use draft::Draft;
 
@@ -57,6 +59,8 @@ pub(crate) struct Inventory {
     input: PolicyInput,
     sources: Sources,
     denials: Vec<Violation>,
+    /// The ends of the denials in the recording, with their labels.
+    denied_ends: Vec<ObservedEndpoint>,
     recording_flags: Vec<String>,
     declared: Declared,
     declarations: Option<Declarations>,
@@ -118,6 +122,7 @@ impl Inventory {
             .map(|declarations| declarations.to_declared(&index))
             .unwrap_or_default();
         let declarations = declarations.filter(|_| declaring == Declaring::ForDraft);
+        let mut denied_ends = Vec::new();
         let (mut traffic, denials) = match &session {
             Some(session) if cluster.is_some() && flows.files.is_empty() => (
                 session.traffic_with(index)?,
@@ -130,7 +135,9 @@ impl Inventory {
                 let mut state =
                     session.as_ref().map(Session::state).transpose()?.unwrap_or_default();
                 let stored = session.as_ref().map_or(&[][..], |session| &session.listing().objects);
-                let index = Recording::add_to(flows, &mut state, index, stored, &mut notes)?;
+                let (index, ends) =
+                    Recording::add_to(flows, &mut state, index, stored, &mut notes)?;
+                denied_ends = ends;
                 notes.extend(cluster.map(|_| {
                     "left out: the traffic that the agent saw, which --input-file replaces"
                         .to_owned()
@@ -164,6 +171,7 @@ impl Inventory {
             input: input.clone(),
             traffic,
             denials,
+            denied_ends,
             recording_flags: flows.flags(),
             declared,
             declarations,

@@ -24,6 +24,7 @@ use node_firewall::NodeFirewalls;
 use unknown_address::Name;
 
 pub mod bypass;
+pub(crate) mod denied_end;
 pub mod dns;
 pub mod lookup;
 mod node_firewall;

@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use super::expected::{API_SERVER, ExpectedConnection, Party};
 use crate::evaluator::connection::{HopEnd, NeededRule};
 use crate::evaluator::hop::{Detour, Ports};
+use crate::query::selector_of;
 
 /// The rules, each with its field of the spec; none if the peer is not known well enough.
 pub(super) fn write(
@@ -104,8 +105,7 @@ fn extended_peer(index: &Index, party: &Party) -> Option<Value> {
 
 /// The peers of a NetworkPolicy. The user fills in addresses that the objects do not show.
 fn peers(index: &Index, party: &Party) -> Vec<Value> {
-    let pods = || party.endpoints.iter().filter_map(Endpoint::as_pod);
-    let Some(pod) = pods().next() else {
+    let Some(pod) = party.endpoints.iter().find_map(Endpoint::as_pod) else {
         let endpoints = party.endpoints.iter().filter(|_| !party.is_any);
         let blocks = endpoints.flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
         let mut blocks: Vec<String> = blocks.map(|block| block.to_string()).collect();
@@ -114,13 +114,7 @@ fn peers(index: &Index, party: &Party) -> Vec<Value> {
         }
         return blocks.into_iter().map(|block| json!({"ipBlock": {"cidr": block}})).collect();
     };
-    let selector = party.workload.as_ref().and_then(|workload| index.selector(workload));
-    let selector = selector.unwrap_or_else(|| {
-        let labels =
-            pods().fold(pod.labels.clone(), |common, pod| common.intersection(&pod.labels));
-        let rules = index.label_rules();
-        Selector::of_labels(rules.split(&labels, netenf_learn::label::PodOrigin::Unknown).labels)
-    });
+    let selector = selector_of(index, party.workload.as_ref(), &party.endpoints);
     if selector.is_empty() {
         return Vec::new();
     }

@@ -32,7 +32,7 @@ pub struct Query {
     pub(super) targets: Vec<(Target, u16)>,
     pub(super) via: Via,
     /// The name of the server that the client has to resolve, if there is one.
-    name: Option<String>,
+    pub(super) name: Option<String>,
     /// What differs for clients outside the cluster.
     external_clients: ExternalClients,
 }

@@ -136,7 +136,13 @@ impl Reader<'_> {
     }
 
     fn unchanged(&self, files: &[PathBuf]) -> Vec<Manifest> {
-        files.iter().map(|file| Manifest { file: self.tree.shown(file), rendered: None }).collect()
+        files
+            .iter()
+            .map(|file| Manifest {
+                file: self.tree.shown(file),
+                rendered: self.tree.replacement(file),
+            })
+            .collect()
     }
 
     /// The folder's kustomization, or else what Flux lists in the one that it generates.
@@ -173,7 +179,7 @@ impl Reader<'_> {
         };
         let mut found = self.tree.below(folder, &|_| settings["recurse"] == true);
         found.retain(|path| {
-            path.is_file()
+            !path.is_dir()
                 && matches("include", path) != Some(false)
                 && matches("exclude", path) != Some(true)
                 && self.tree.has_objects(path)

@@ -1,6 +1,6 @@
 //! The files of a folder, and the limits of its repository.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -34,6 +34,8 @@ pub(super) struct Tree<'a> {
     /// The folder as the user wrote it.
     given: &'a Path,
     exclude: &'a [Pattern],
+    /// The texts that are read in place of some files, which need not exist.
+    texts: &'a BTreeMap<PathBuf, String>,
     pub(super) root: PathBuf,
     /// The top of the Git repository, or else the root.
     top: PathBuf,
@@ -47,22 +49,35 @@ pub(super) fn parse_pattern(text: &str) -> Result<Pattern, PatternError> {
     Pattern::new(text.trim_start_matches("./").trim_end_matches("/**").trim_end_matches('/'))
 }
 
+/// The top of the Git repository that has `folder`, or else the folder.
+pub(super) fn repository_top(folder: &Path) -> &Path {
+    folder.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(folder)
+}
+
+/// The absolute path without links of a file, of which only the folder has to exist.
+pub(super) fn real_path(file: &Path) -> Option<PathBuf> {
+    let of_folder = || {
+        Some(std::path::absolute(file).ok()?.parent()?.canonicalize().ok()?.join(file.file_name()?))
+    };
+    file.canonicalize().ok().or_else(of_folder)
+}
+
 impl<'a> Tree<'a> {
-    pub(super) fn scan(given: &'a Path, exclude: &'a [Pattern]) -> Result<Self, LoadError> {
+    pub(super) fn scan(
+        given: &'a Path,
+        exclude: &'a [Pattern],
+        texts: &'a BTreeMap<PathBuf, String>,
+    ) -> Result<Self, LoadError> {
         let failed = |error| {
             LoadError::failed(format!("cannot read {}", given.display()))
                 .with_cause(error)
                 .with_hint("check the rights, or add --exclude")
         };
         let root = given.canonicalize().map_err(failed)?;
-        let top = root
-            .ancestors()
-            .find(|folder| folder.join(".git").exists())
-            .unwrap_or(&root)
-            .to_owned();
+        let top = repository_top(&root).to_owned();
         let (files, kustomizations, charts) = Default::default();
         let mut tree =
-            Self { given, exclude, root: root.clone(), top, files, kustomizations, charts };
+            Self { given, exclude, texts, root: root.clone(), top, files, kustomizations, charts };
         tree.add(&root, &mut BTreeSet::new()).map_err(failed)?;
         Ok(tree)
     }
@@ -101,6 +116,12 @@ impl<'a> Tree<'a> {
     /// The subfolders and the YAML and JSON files of a folder, without its kustomization.
     pub(super) fn entries(&self, folder: &Path) -> io::Result<Vec<PathBuf>> {
         let mut paths = object_files(folder)?;
+        paths.extend(
+            self.texts
+                .keys()
+                .filter(|file| file.parent() == Some(folder) && !file.exists())
+                .cloned(),
+        );
         paths.retain(|path| {
             !self.is_excluded(path) && !KUSTOMIZATIONS.iter().any(|name| path.ends_with(name))
         });
@@ -175,7 +196,10 @@ impl<'a> Tree<'a> {
     /// The real path of `name` in `folder`, unless it is missing or outside the repository.
     pub(super) fn resolve(&self, folder: &Path, name: impl AsRef<Path>) -> Result<PathBuf, String> {
         let path = folder.join(name);
-        match path.canonicalize() {
+        let real = path.canonicalize().or_else(|error| {
+            real_path(&path).filter(|real| self.texts.contains_key(real)).ok_or(error)
+        });
+        match real {
             Ok(real) if real.starts_with(&self.top) => Ok(real),
             Ok(_) => Err(format!("{} is outside the repository", self.shown(&path).display())),
             // A URL may have a token.
@@ -196,8 +220,19 @@ impl<'a> Tree<'a> {
         self.root.ancestors().take_while(|folder| folder.starts_with(&self.top))
     }
 
+    /// The text that is read in place of a file.
+    pub(super) fn replacement(&self, file: &Path) -> Option<String> {
+        if self.texts.is_empty() {
+            return None;
+        }
+        self.texts.get(&real_path(file)?).cloned()
+    }
+
     /// A file as text, whatever its encoding is.
     pub(super) fn text(&self, file: &Path) -> Result<String, String> {
+        if let Some(text) = self.replacement(file) {
+            return Ok(text);
+        }
         let mut bytes = Vec::new();
         let reader = Input::from_argument(file).open(&Arc::default());
         let problem =

@@ -175,6 +175,11 @@ impl<'a> Dns<'a> {
         }
     }
 
+    /// The servers that pods ask, each with its port.
+    pub(crate) fn endpoints(&self) -> impl Iterator<Item = (&Endpoint, u16)> {
+        self.servers.iter().map(|(server, port)| (&server.endpoint, *port))
+    }
+
     /// Whether an ingress policy selects a server.
     pub(crate) fn is_restricted(&self) -> bool {
         self.servers

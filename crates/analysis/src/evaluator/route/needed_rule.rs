@@ -77,7 +77,7 @@ impl From<&Role> for HopEnd {
 }
 
 impl Hop<'_> {
-    fn needed_rules(&self) -> Vec<NeededRule> {
+    pub(in crate::evaluator) fn needed_rules(&self) -> Vec<NeededRule> {
         let mut rules = Vec::new();
         for ports in self.possible_ports() {
             let mut add = |direction, subject: &Role, peers: Vec<HopEnd>, port| {

@@ -1,0 +1,337 @@
+//! Finds the rules that policies lack for the connection of a query. It never changes a deny rule.
+
+use std::collections::BTreeSet;
+
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_policy::address_range::AddressRange;
+use netenf_policy::dns::DomainName;
+use netenf_policy::{
+    DecisionReason, Direction, Endpoint, Layer, MeshMode, Protocol, Selector, TransportSet,
+};
+use netenf_proposals::backend::Target;
+
+use super::destination::Target as Destination;
+use super::party::Party;
+use super::{MissingRule, Query, QueryContext, SelectingPolicy, Subject};
+use crate::connection::denied_end::DeniedEnd;
+use crate::connection::dns::{Dns, DnsVerdict};
+use crate::connection::{Call, HopEnd, Route, Via};
+use crate::endpoint::endpoint_name;
+use crate::error::QueryError;
+use crate::reachability::{LinkEndpoint, Reachability};
+
+/// What it takes to allow a connection.
+#[derive(Debug, Default)]
+pub struct Opening {
+    /// The rules to add; none if the connection is allowed.
+    pub rules: Vec<MissingRule>,
+    /// Why no added rule can allow it.
+    pub obstacles: BTreeSet<String>,
+    /// What the rules leave denied.
+    pub notes: BTreeSet<String>,
+    clients: Vec<Party>,
+    servers: Vec<(Party, (Protocol, u16))>,
+}
+
+struct Finder<'a> {
+    context: &'a QueryContext<'a>,
+    reach: &'a Reachability,
+    workloads: Vec<(Workload, Vec<Endpoint>)>,
+    dns: Dns<'a>,
+    opening: Opening,
+}
+
+// === impl Query ===
+
+impl Query {
+    /// The rules that each end and each hop lack. A server that is called by name also needs DNS.
+    pub fn opening(
+        &self,
+        context: &QueryContext<'_>,
+        reach: &Reachability,
+    ) -> Result<Opening, QueryError> {
+        let (index, workloads) = (context.index, context.workloads_with_endpoints());
+        let sources = context.resolve(&self.from, reach)?.endpoints;
+        let clients = Party::split(index, &workloads, Some(&self.from), sources);
+        let mut servers = Vec::new();
+        for (destination, port) in &self.targets {
+            let (pattern, endpoints) = match destination {
+                Destination::Endpoint(endpoint) => (None, vec![endpoint.clone()]),
+                Destination::Pattern(pattern) => {
+                    (Some(pattern), context.resolve(pattern, reach)?.endpoints)
+                }
+            };
+            let parties = Party::split(index, &workloads, pattern, endpoints);
+            servers.extend(parties.into_iter().map(|party| (party, (self.protocol, *port))));
+        }
+        let dns = Dns::new(index, reach, index.dns());
+        let mut finder = Finder { context, reach, workloads, dns, opening: Opening::default() };
+        let mut denials = Vec::new();
+        for client in &clients {
+            for (server, transport) in &servers {
+                denials.push(finder.add_call([client, server], *transport, &self.via));
+                finder.add_lookup(client, (server, *transport), self.name.is_some());
+            }
+        }
+        // A deny rule for a part of a range, such as the metadata service, is meant to stay.
+        let is_range = |party: &Party| matches!(party.targets[..], [Target::Block(block)] if block.prefix_len() < block.max_prefix_len());
+        let has_range = clients.iter().chain(servers.iter().map(|(party, _)| party)).any(is_range);
+        let mut opening = finder.opening;
+        if has_range && denials.iter().any(Vec::is_empty) {
+            let denials = denials.into_iter().flatten();
+            opening
+                .notes
+                .extend(denials.map(|denial| format!("some addresses stay denied: {denial}")));
+        } else {
+            let describe = |denial| format!("{denial}, and an added rule cannot change that");
+            opening.obstacles.extend(denials.into_iter().flatten().map(describe));
+        }
+        Ok(Opening { clients, servers, ..opening })
+    }
+}
+
+// === impl Opening ===
+
+impl Opening {
+    /// The ports between two ends that the query asks for.
+    pub fn asked_ports(&self, source: &LinkEndpoint, destination: &LinkEndpoint) -> TransportSet {
+        let mut ports = TransportSet::default();
+        let servers: Vec<&Party> = self.servers.iter().map(|(party, _)| party).collect();
+        if contains(&Vec::from_iter(&self.clients), source) && contains(&servers, destination) {
+            for (_, (protocol, port)) in &self.servers {
+                ports.insert(*protocol, *port..=*port);
+            }
+        }
+        ports
+    }
+}
+
+// === impl Finder ===
+
+impl Finder<'_> {
+    /// Adds the missing rules of a call, and returns the rules that deny it, in words.
+    fn add_call(
+        &mut self,
+        ends: [&Party; 2],
+        transport: (Protocol, u16),
+        via: &Via,
+    ) -> Vec<String> {
+        let (index, [clients, servers]) = (self.context.index, ends.map(|end| &end.endpoints[..]));
+        let ways = match via {
+            Via::Address => Via::declared(index, [clients, servers], transport, &[]),
+            Via::Service { .. } | Via::Recording | Via::MeshRecording => vec![via.clone()],
+        };
+        let mut denials = Vec::new();
+        for via in &ways {
+            let call = Call { clients, servers, transport, via };
+            for end in Route::new(index, self.context.trust_domain, call).denied_ends(self.reach) {
+                let is_isolated = matches!(end.reason, DecisionReason::Isolated(_));
+                let denial = format!("{}: {}", end.direction.name(), end.reason);
+                if is_isolated && !end.subjects.is_empty() {
+                    self.add_end(&end, ends, transport);
+                } else if end.is_certain {
+                    denials.push(denial);
+                } else {
+                    self.opening.notes.insert(format!("it may stay denied: {denial}"));
+                }
+            }
+        }
+        denials
+    }
+
+    fn add_end(
+        &mut self,
+        end: &DeniedEnd,
+        [client, server]: [&Party; 2],
+        transport: (Protocol, u16),
+    ) {
+        let (own, other) = end.direction.subject_and_peer(client, server);
+        let subject = match end.needed.first().map(|rule| &rule.subject) {
+            Some(HopEnd::Proxy(namespace, labels)) => Some(Subject {
+                namespace: namespace.clone(),
+                name: "waypoint".into(),
+                title: format!("the waypoint in {namespace}"),
+                selector: Selector::of_labels(labels.clone()),
+            }),
+            None | Some(HopEnd::Own | HopEnd::Service(..) | HopEnd::Address(_)) => {
+                own.subject(self.context.index)
+            }
+        };
+        let Some(subject) = subject else { return self.add_obstacle(own) };
+        let place = (end.layer, end.direction);
+        let rule = self.rule(place, subject, &end.subjects, transport);
+        if end.layer == Layer::Mesh {
+            let pod = client.endpoints[0].as_pod();
+            let pod = pod.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside));
+            return self
+                .add(MissingRule { identity: pod.and_then(|pod| pod.identity.clone()), ..rule });
+        }
+        for needed in &end.needed {
+            let peers = match &needed.peer {
+                HopEnd::Own => other.targets.clone(),
+                HopEnd::Address(_) if matches!(other.targets[..], [Target::Extended(_)]) => {
+                    other.targets.clone()
+                }
+                HopEnd::Address(address) => vec![Target::Block((*address).into())],
+                HopEnd::Proxy(namespace, labels) | HopEnd::Service(namespace, labels) => {
+                    vec![Target::Pods(namespace.clone(), Selector::of_labels(labels.clone()))]
+                }
+            };
+            if peers.is_empty() {
+                self.add_obstacle(other);
+            }
+            for peer in peers {
+                self.add(MissingRule {
+                    peer,
+                    ports: vec![(transport.0, needed.port)],
+                    ..rule.clone()
+                });
+            }
+        }
+    }
+
+    /// Adds what the client lacks to resolve the name of the server, or to use it as its DNS server.
+    fn add_lookup(
+        &mut self,
+        client: &Party,
+        (server, transport): (&Party, (Protocol, u16)),
+        is_named: bool,
+    ) {
+        let Some(pod) = client.endpoints.first().filter(|pod| pod.as_pod().is_some()) else {
+            return;
+        };
+        let index = self.context.index;
+        let is_denied =
+            matches!(self.dns.evaluate(&self.reach.prepare(pod.clone())), DnsVerdict::Denied(..));
+        let mut resolvers = Vec::new();
+        for (endpoint, port) in self.dns.endpoints() {
+            let parties = Party::split(index, &self.workloads, None, vec![endpoint.clone()]);
+            resolvers.extend(parties.into_iter().map(|party| (party, port)));
+        }
+        let is_dns = resolvers
+            .iter()
+            .any(|(party, port)| party.targets == server.targets && *port == transport.1);
+        if is_denied && !is_named && !is_dns {
+            let name =
+                client.subject(index).map_or_else(|| endpoint_name(pod), |subject| subject.title);
+            self.opening.notes.insert(format!(
+                "{name} cannot use DNS; if it calls by name, give --to a Service, such as svc/NAME:PORT"
+            ));
+            return;
+        }
+        let lookups = self.proxy_lookups(pod, server);
+        for (resolver, port) in &resolvers {
+            for protocol in [Protocol::Udp, Protocol::Tcp] {
+                if is_denied {
+                    let denials =
+                        self.add_call([client, resolver], (protocol, *port), &Via::Address);
+                    self.opening
+                        .notes
+                        .extend(denials.iter().map(|denial| format!("DNS stays denied: {denial}")));
+                }
+                if let (Some(subject), Some(_)) = (client.subject(index), &lookups) {
+                    let place = (Layer::Network, Direction::Egress);
+                    let rule = self.rule(place, subject, &client.endpoints, (protocol, *port));
+                    for peer in resolver.targets.iter().cloned() {
+                        self.add(MissingRule { peer, lookups: lookups.clone(), ..rule.clone() });
+                    }
+                }
+            }
+        }
+    }
+
+    /// What Cilium's DNS proxy must pass so that a rule for the name of `server` works; `None` if it does
+    /// already, or if no such rule is needed.
+    fn proxy_lookups(&self, pod: &Endpoint, server: &Party) -> Option<String> {
+        let [Target::DomainName(name)] = &server.targets[..] else { return None };
+        let (allowed, domain) = (self.context.index.allowed_lookups(pod), DomainName::parse(name)?);
+        if allowed.is_empty() {
+            let has_rule = self.opening.rules.iter().any(|rule| rule.peer == server.targets[0]);
+            // A shorter list would refuse the names that the pod has looked up so far.
+            return has_rule.then(|| "*".to_owned());
+        }
+        (!allowed.iter().any(|pattern| pattern.matches(&domain))).then(|| name.clone())
+    }
+
+    /// A rule of `subject` for every peer, which the caller narrows.
+    fn rule(
+        &self,
+        place: (Layer, Direction),
+        subject: Subject,
+        pods: &[Endpoint],
+        transport: (Protocol, u16),
+    ) -> MissingRule {
+        MissingRule {
+            layer: place.0,
+            direction: place.1,
+            policies: SelectingPolicy::of_subject(
+                self.reach,
+                &self.workloads,
+                place,
+                (&subject, pods),
+            ),
+            subject,
+            peer: Target::Anywhere,
+            identity: None,
+            ports: vec![transport],
+            lookups: None,
+        }
+    }
+
+    /// Adds a rule, or its ports to the one for the same ends.
+    fn add(&mut self, rule: MissingRule) {
+        let Some(known) = self.opening.rules.iter_mut().find(|known| known.has_same_ends(&rule))
+        else {
+            return self.opening.rules.push(rule);
+        };
+        known.lookups = known.lookups.take().or(rule.lookups);
+        for port in rule.ports {
+            if !known.ports.contains(&port) {
+                known.ports.push(port);
+            }
+        }
+    }
+
+    fn add_obstacle(&mut self, party: &Party) {
+        let name = endpoint_name(&party.endpoints[0]);
+        self.opening.obstacles.insert(match party.endpoints[0] {
+            Endpoint::DomainName(_) => {
+                format!("only Cilium's policies can name {name}; give its addresses or a CIDR")
+            }
+            Endpoint::Pod(_) => {
+                format!("{name} has no lasting label by which a rule could select it")
+            }
+            Endpoint::Address(_)
+            | Endpoint::Node { .. }
+            | Endpoint::Foreign(_)
+            | Endpoint::Unknown => {
+                format!("the addresses of {name} are unknown; give them instead")
+            }
+        });
+    }
+}
+
+/// Whether all that `end` stands for is among `parties`.
+fn contains(parties: &[&Party], end: &LinkEndpoint) -> bool {
+    let endpoints = || parties.iter().flat_map(|party| &party.endpoints);
+    let targets = || parties.iter().flat_map(|party| &party.targets);
+    let has_node = |wanted| {
+        endpoints()
+            .any(|endpoint| matches!(endpoint, Endpoint::Node { name, .. } if name == wanted))
+    };
+    let has_range = |range: &AddressRange| {
+        let is_single = range.first == range.last;
+        (is_single && endpoints().any(|endpoint| endpoint.addresses().contains(&range.first)))
+            || targets().any(|target| matches!(target, Target::Block(block) if block.contains(&range.first) && block.contains(&range.last)))
+    };
+    match end {
+        LinkEndpoint::Workload(workload) => {
+            parties.iter().any(|party| party.workload.as_ref() == Some(workload))
+        }
+        LinkEndpoint::Nodes(names) => names.iter().all(has_node),
+        LinkEndpoint::ExternalAddresses(ranges) => ranges.iter().all(has_range),
+        LinkEndpoint::DomainNames(names) => names
+            .iter()
+            .all(|name| targets().any(|target| *target == Target::DomainName(name.to_string()))),
+    }
+}
