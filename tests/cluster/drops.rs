@@ -1,5 +1,6 @@
 //! The agent lists, counts and announces the drops of policies that others wrote.
 
+use netenf_testkit::background::Background;
 use serde_json::{Value, json};
 
 use crate::namespace::{Environment, Namespace};
@@ -59,6 +60,13 @@ fn a_drop_by_a_hand_written_policy_is_a_row_a_count_and_an_event() {
     let report: Value = plugin("audit --all -o json").parse().unwrap();
     let findings = report["findings"].as_array().unwrap();
     assert!(findings.iter().any(|finding| finding["connection"] == dropped), "{report:#}");
+
+    let words = format!("violations --watch -n shop --direct={}", agent.address("grpc"));
+    let watch = Background::start(plane.admin().plugin(&words));
+    watch.expect(dropped);
+    feed.deny("shop/web > shop/db:9187");
+    watch.expect("9187/TCP");
+    assert_eq!(watch.text().matches(dropped).count(), 1, "{}", watch.text());
     assert_eq!(agent.warnings(), [""; 0]);
 }
 

@@ -27,6 +27,7 @@ use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
 
+mod agent_drops;
 mod direct;
 mod table;
 mod watch;
@@ -123,20 +124,20 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     };
     warn_unseen_denials(global);
     let source = args.direct_source(global)?;
+    let is_watched = |drop: &Violation| {
+        endpoints.matches_violation(drop, None) && is_recent(drop) && args.selects_denial(drop, &[])
+    };
     if let Some(source) = source.as_ref().filter(|_| args.watch.is_given()) {
         args.selection.check_names(&[], &scope)?;
-        return args.follow_drops(global, source, |drop| {
-            endpoints.matches_violation(drop, None)
-                && is_recent(drop)
-                && args.selects_denial(drop, &[])
-        });
+        return args.follow_drops(global, source, is_watched);
     }
     if args.watch.is_given() {
-        return args.follow(global, &scope, |entry| {
+        let is_selected = |entry: &ListedViolation<'_>| {
             args.selection.matches(entry.policy, &scope)
                 && endpoints.matches(entry)
                 && is_recent(&entry.violation)
-        });
+        };
+        return args.follow(global, &scope, is_selected, is_watched);
     }
     let session = match source {
         Some(_) => Session::open_if_installed(global, &mut Vec::new())?.unwrap_or_default(),

@@ -4,6 +4,7 @@ use netenf_analysis::violation_list::{ListedViolation, stored_violations};
 use netenf_api::{GROUP, Violation};
 use netenf_store::Stored;
 
+use super::agent_drops::AgentDrops;
 use super::{Args, Format, as_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -18,6 +19,7 @@ impl Args {
         global: &GlobalArgs,
         scope: &GlobalArgs,
         is_selected: impl Fn(&ListedViolation<'_>) -> bool,
+        is_drop_selected: impl Fn(&Violation) -> bool,
     ) -> Result<Exit, CommandError> {
         if self.recording.is_given() {
             return Err(CommandError::usage("--watch cannot follow a recording")
@@ -28,11 +30,22 @@ impl Args {
         let watched = GlobalArgs { all_namespaces, ..global.clone() };
         let check = |objects: &[Stored]| self.selection.check_names(objects, scope);
         let mut widths = Vec::new();
+        let mut of_agent = AgentDrops::default();
+        if !self.watch.has_list() {
+            of_agent.changed(global);
+        }
+        let mut has_hint = false;
         self.watch.follow(&watched, check, |update| {
             let mut entries = changed(update);
             entries
                 .retain(|it| is_selected(it) && (self.acknowledged || it.acknowledged.is_none()));
-            self.print_changes(global, (&entries, &[]), &mut widths)
+            let mut drops = of_agent.changed(global);
+            drops.retain(&is_drop_selected);
+            self.print_changes(global, (&entries, &drops), &mut widths)?;
+            if !drops.is_empty() && !std::mem::replace(&mut has_hint, true) {
+                self.report_drop_hint(&drops);
+            }
+            Ok(())
         })?;
         Ok(Exit::Done)
     }
