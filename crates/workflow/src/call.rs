@@ -25,7 +25,8 @@ mod key;
 mod open_port;
 mod peer;
 
-pub use dropped::{allow_into, find_denied_connection, group_drops};
+pub(crate) use dropped::dropped_with_id;
+pub use dropped::{allow_into, group_drops};
 pub use entry::Opening;
 pub(crate) use entry::{Entry, Listing};
 pub use key::{ConnectionGroup, ConnectionKey, group_by_connection};

@@ -1,10 +1,11 @@
 //! IDs of uncovered items, suggestions and violations, as users give them.
 
 use netenf_analysis::violation_list::deciding_policy;
+use netenf_api::Violation;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{MIN_ID_PREFIX, Resource, is_id_match};
 
-use crate::call::{allow_into, find_denied_connection};
+use crate::call::{ConnectionGroup, allow_into, dropped_with_id};
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 
@@ -25,6 +26,18 @@ pub(crate) fn listed(object: &Resource) -> impl Iterator<Item = &str> {
 /// Whether the object lists an entry with this ID, which may be shortened.
 pub(crate) fn is_listed(object: &Resource, id: &str) -> bool {
     listed(object).any(|other| is_id_match(other, id))
+}
+
+/// The connection among the `drops` by policies of others with this ID, which may be shortened.
+pub fn find_denied_connection<'a>(
+    drops: &'a [Violation],
+    id: &str,
+) -> Result<Option<ConnectionGroup<&'a Violation>>, RequestError> {
+    let mut found = dropped_with_id(drops, parse(id));
+    if found.len() > 1 {
+        return Err(ambiguous(id, &format!("{} connections have it", found.len())));
+    }
+    Ok(found.pop())
 }
 
 /// Why no object lists `id`, if there is a better reason than that it is unknown.

@@ -36,8 +36,8 @@ mod suspend;
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
 pub use call::{
-    Connection, ConnectionGroup, ConnectionKey, Opening, allow_into, find_denied_connection,
-    group_by_connection, group_drops, workload_of,
+    Connection, ConnectionGroup, ConnectionKey, Opening, allow_into, group_by_connection,
+    group_drops, workload_of,
 };
 pub use confirm::confirm;
 pub use connection::{
@@ -45,6 +45,7 @@ pub use connection::{
 };
 pub use decide::decide;
 pub use demote::{demote, isolation_warnings};
+pub use identifier::find_denied_connection;
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};

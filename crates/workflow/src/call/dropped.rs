@@ -8,8 +8,6 @@ use netenf_proposals::text::{Command, Subcommand};
 
 use super::key::scan_id;
 use super::{ConnectionGroup, ConnectionKey, group_by_connection};
-use crate::identifier;
-use crate::message::RequestError;
 
 /// Groups `drops` in the order in which each connection first appears.
 pub fn group_drops<'a>(
@@ -18,13 +16,12 @@ pub fn group_drops<'a>(
     group_by_connection(drops.into_iter().map(|drop| (ConnectionKey::of_denial(drop), drop)))
 }
 
-/// The connection among `drops` with this ID, which may be shortened. The IDs of one port of a scan
-/// and of one end are found too.
-pub fn find_denied_connection<'a>(
+/// The connections among `drops` with the `wanted` ID, which may be shortened. The IDs of one port of
+/// a scan and of one end are found too.
+pub(crate) fn dropped_with_id<'a>(
     drops: &'a [Violation],
-    id: &str,
-) -> Result<Option<ConnectionGroup<&'a Violation>>, RequestError> {
-    let wanted = identifier::parse(id);
+    wanted: &str,
+) -> Vec<ConnectionGroup<&'a Violation>> {
     let keys: Vec<_> = drops.iter().map(ConnectionKey::of_denial).collect();
     let of_end = keys.iter().zip(drops).filter(|(_, drop)| is_id_match(&drop.id, wanted));
     let of_end: BTreeSet<_> = of_end.map(|(key, _)| key).collect();
@@ -38,15 +35,13 @@ pub fn find_denied_connection<'a>(
             found.entry(of_scan).or_default().push((key, drop));
         }
     }
-    if found.len() > 1 {
-        return Err(identifier::ambiguous(id, &format!("{} connections have it", found.len())));
-    }
-    Ok(found.pop_first().map(|(id, members)| {
+    let groups = found.into_iter().map(|(id, members)| {
         let (keys, members): (Vec<_>, Vec<_>) = members.into_iter().unzip();
         let (client, server) = (keys[0].client.clone(), keys[0].server.clone());
         let ports = BTreeSet::from_iter(keys).into_iter().map(ConnectionKey::port).collect();
         ConnectionGroup { id, client, server, ports, members }
-    }))
+    });
+    groups.collect()
 }
 
 /// The command that allows a dropped connection in the files of the user.
