@@ -690,7 +690,7 @@ _arguments "${_arguments_options[@]}" : \
 '--to=[The server and the port of its pods\: a workload, an address, a CIDR, a domain name or apiserver]:ENDPOINT:PORT:_default' \
 '*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
 '*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
-'(--any --peer)--into=[File or repository with your own policies, which gets the rules]:PATH:_files' \
+'(--any --except --peer)--into=[File or repository with your own policies, which gets the rules]:PATH:_files' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"

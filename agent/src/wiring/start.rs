@@ -67,15 +67,13 @@ pub(super) fn start(
     metrics: Metrics,
 ) -> anyhow::Result<Parts> {
     let source = arguments.provider.source()?;
-    if source.is_none() {
-        tracing::info!("learning is turned off, since --provider-name is not set");
-    }
     let telemetry = Telemetry::start(&arguments.telemetry_config(), metrics.telemetry)
         .context("cannot export violations; check the flags --otlp-log-…")?;
     let writer = Writer::new(without_retries(config.clone())?, metrics.writer);
     let client = Client::try_from(config)?;
-    if let Some(source) = &source {
-        source.connect(&client);
+    match &source {
+        Some(source) => source.connect(&client),
+        None => tracing::info!("learning is turned off, since --provider-name is not set"),
     }
 
     let watches = Watches::start(&client, metrics.watch);
@@ -106,14 +104,13 @@ pub(super) fn start(
 
     let (source_states, source_state) = watch::channel(State::default());
     tasks.spawn(shared.status.clone().follow_source(source_state.clone()));
-    let learning_config = arguments.learning_config(own_namespace(arguments, &client).as_deref());
     let service = Service {
         flow_buffer: shared.flow_buffer.clone(),
         status: shared.status.clone(),
         drops: shared.drops.clone(),
         index: Arc::clone(&shared.index),
         cache: shared.cache.clone(),
-        config: learning_config.clone(),
+        config: arguments.learning_config(own_namespace(arguments, &client).as_deref()),
         backend: shared.backend,
         enforcement: Arc::clone(&shared.enforcement),
         leadership: leadership.clone(),
@@ -140,7 +137,7 @@ pub(super) fn start(
         certificates: source.certificates().map(|origin| origin.open(&client)),
         source,
         sockets: arguments.provider.sockets().map(|source| SocketServer::new(source, &client)),
-        config: learning_config,
+        config: service.config.clone(),
         memory_limit: crate::memory::MemoryLimit::of_container(),
         backend: shared.backend,
         flush_interval: arguments.learning.learning_flush_interval,

@@ -35,8 +35,8 @@ mod request;
   # Allow a connection before it is made for the first time
   kubectl netenf allow --from deployment/web --to statefulset/db:5432 -n shop --dir policies
 
-  # Mend your own policy files, for a connection that violations lists
-  kubectl netenf allow c8d2k1x --into deploy/ -n shop
+  # Add the rule to your own policy file
+  kubectl netenf allow --from sts/db --to 192.0.2.7:443 --into db.yaml --cluster-state state.yaml
 
   # Allow an external peer by all addresses that were seen
   kubectl netenf allow u3f9k2a --dir policies

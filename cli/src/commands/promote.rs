@@ -31,7 +31,7 @@ mod preflight_table;
 ///
 /// namespace/NAME covers both directions of every workload. With --protect it asks about each connection
 /// that would be blocked, and on a cluster it starts a trial of ten minutes, which confirm ends. Future
-/// workloads may then only look names up.
+/// workloads can then only use DNS.
 ///
 /// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
 #[derive(Debug, clap::Args)]

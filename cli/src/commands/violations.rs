@@ -211,7 +211,12 @@ impl Args {
         }
         let has_policies = match Connection::open(&global.kube.options()) {
             Err(ClientError::NoCluster) => false,
-            cluster => cluster?.serves_our_resources()?,
+            cluster => cluster?.serves_our_resources().unwrap_or_else(|error| {
+                report(&escaped(&format!(
+                    "warning: netenf's policies in the cluster are left out: {error}"
+                )));
+                false
+            }),
         };
         if has_policies { global.with_store() } else { Ok(global.clone()) }
     }
@@ -263,7 +268,7 @@ impl Args {
             );
         if !others.is_empty() {
             let command = allow_into("ID").with(self.recording.flags());
-            report_advice(advice!["hint: to mend your policy files, run ", command]);
+            report_advice(advice!["hint: to fix your policy files, run ", command]);
         }
         if !by_rule.is_empty() {
             report("hint: where a rule denies, only a change of that rule allows the connection");

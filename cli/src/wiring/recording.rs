@@ -161,10 +161,10 @@ impl Recording {
         for place in &self.state.cluster_state {
             flags.extend(["--cluster-state".to_owned(), place.display().to_string()]);
         }
-        // The path of `allow --into` stands for what is rendered.
-        let state =
-            StateArgs { rendered: netenf_loader::RenderArgs::default(), ..self.state.clone() };
-        flags.extend(state.other_flags());
+        // The path of `allow --into` stands for a kustomization or a chart.
+        let kept = ["--environment=", "--exclude=", "--enforcer=", "--cluster-domain="];
+        let others = self.state.other_flags().into_iter();
+        flags.extend(others.filter(|flag| kept.iter().any(|start| flag.starts_with(start))));
         flags
     }
 

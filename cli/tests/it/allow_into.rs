@@ -407,3 +407,119 @@ fn the_id_of_a_drop_names_the_connection(#[case] objects: &str) {
     let unknown = environment.run(&format!("allow c0000000 --into deploy {flags}"));
     assert!(unknown.code == 3 && unknown.stderr.contains("no dropped connection"), "{unknown}");
 }
+
+#[rstest]
+fn a_workload_with_equal_pods_is_named(
+    #[values(["web", "twin"], ["twin", "web"])] names: [&str; 2],
+) {
+    let environment = shop();
+    environment.write(
+        "state.yaml",
+        environment.read("state.yaml") + &deployment("shop", "twin", "app: web"),
+    );
+    environment.write("api.yaml", API);
+    let run = mend(
+        &environment,
+        &format!("--from shop/deploy/{} --to shop/deploy/api:8080", names[0]),
+        "api.yaml",
+    );
+    assert!(
+        run.stdout.contains(&format!("also allows:\n+ shop/deployment/{} ->", names[1])),
+        "{run}"
+    );
+    // An exception for one of them is none for the other.
+    let entry = format!(
+        "{{from: namespace/shop, to: 'shop/deploy/api:8080', except: [shop/deploy/report, shop/deploy/api, shop/deploy/{}]}}",
+        names[0]
+    );
+    environment.write("expect.yaml", format!("deny: [{entry}]"));
+    let run = environment.run("check --expect expect.yaml -f api.yaml --cluster-state state.yaml");
+    assert!(run.code == 1 && run.stdout.contains("not denied for 1 of"), "{run}");
+}
+
+#[test]
+fn a_policy_for_a_tier_is_shared_with_its_future_workloads() {
+    let environment = shop();
+    environment.write(
+        "state.yaml",
+        environment.read("state.yaml") + &deployment("shop", "db", "app: db, tier: back"),
+    );
+    environment
+        .write("own.yaml", policy("NetworkPolicy", "  podSelector: {matchLabels: {tier: back}}"));
+    let run = mend(&environment, "--from shop/deploy/web --to shop/deploy/db:5432", "own.yaml");
+    assert!(run.stdout.contains("+  name: db-ingress"), "{run}");
+}
+
+#[test]
+fn pods_that_a_network_may_contain_are_named() {
+    let environment = shop();
+    environment.write("api.yaml", API);
+    let run = allow(
+        &environment,
+        "--from 10.0.0.0/8 --to shop/deploy/api:1 --enforcer calico",
+        "api.yaml",
+    );
+    assert!(
+        run.stdout.contains("this may also allow:\n")
+            && run.stdout.contains("deployment/stranger ->"),
+        "{run}"
+    );
+}
+
+#[rstest]
+#[case("apiserver:6443", "- kube-apiserver")]
+#[case("host:10250", "- remote-node")]
+fn cilium_names_what_has_no_known_address(#[case] to: &str, #[case] expected: &str) {
+    let environment = shop();
+    environment
+        .write("own.yaml", policy("CiliumNetworkPolicy", "  endpointSelector: {}\n  egress: [{}]"));
+    let run = allow(&environment, &format!("--from shop/deploy/web --to {to}"), "own.yaml");
+    assert!(
+        run.code == 0 && run.stdout.contains(expected) && !run.stdout.contains("CIDR"),
+        "{run}"
+    );
+}
+
+#[rstest]
+fn a_flag_that_would_be_ignored_is_refused(
+    #[values("--cidr 192.0.2.0/24", "--except 192.0.2.0/24", "--any", "--name")] flag: &str,
+) {
+    let environment = shop();
+    environment.write("api.yaml", API);
+    let run =
+        allow(&environment, &format!("--from world --to shop/deploy/api:1 {flag}"), "api.yaml");
+    assert!(run.code == 2 && environment.read("api.yaml") == API, "{run}");
+}
+
+#[test]
+fn nothing_passes_with_a_file_that_cannot_be_read() {
+    let environment = shop();
+    environment.write("deploy/api.yaml", API);
+    environment.write("deploy/broken.yaml", policy("NetworkPolicy", "  podSelector: ["));
+    assert_eq!(allow(&environment, WEB_TO_API, "deploy").code, 3);
+    environment
+        .write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/deploy/api:8080'}]");
+    let run =
+        environment.run("check --expect expect.yaml -f deploy --cluster-state state.yaml -o junit");
+    assert!(
+        run.code == 3 && run.stdout.contains(r#"errors="1""#) && run.stdout.contains("<error "),
+        "{run}"
+    );
+}
+
+#[test]
+fn a_call_by_name_is_expected_to_work_only_with_dns() {
+    let environment = shop();
+    environment.write("deny.yaml", DENY_ALL);
+    environment.write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/svc/api:80'}]");
+    let expect = || {
+        environment.run("check --expect expect.yaml -f deny.yaml --cluster-state state.yaml").code
+    };
+    mend(&environment, WEB_TO_API, "deny.yaml");
+    assert_eq!(expect(), 1);
+    assert_eq!(
+        allow(&environment, "--from shop/deploy/web --to shop/svc/api:80", "deny.yaml").code,
+        0
+    );
+    assert_eq!(expect(), 0);
+}

@@ -61,7 +61,7 @@ fn check(file: impl AsRef<[u8]>, flags: &str) -> Run {
 
 #[rstest]
 #[case::one_pair("allow: [{from: deploy/web, to: 'deploy/api:8080'}]")]
-#[case::service("allow: [{from: deploy/web, to: 'svc/api:80'}]")]
+#[case::service("allow: [{from: cronjob/report, to: 'svc/api:80'}]")]
 #[case::all_but_one(
     "allow: [{from: ns/shop, to: 'deploy/api:8080', except: [sts/db, deploy/cache]}]"
 )]

@@ -122,7 +122,7 @@ fn both_ends_are_one_row_and_one_finding() {
     let [(id, row)] = &rows(&environment, INPUT)[..] else { panic!("not one row") };
     assert!(id.starts_with('c') && row.contains("6000/TCP both not-ours"), "{id} {row}");
     let run = environment.run(&format!("violations {INPUT}"));
-    assert!(run.stderr.contains(&format!("allow ID --into PATH {INPUT} adds")), "{run}");
+    assert!(run.stderr.contains(&format!("allow ID --into PATH {INPUT}\n")), "{run}");
 
     let finding = finding(&environment, INPUT, id).unwrap();
     assert_eq!(

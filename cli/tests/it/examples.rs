@@ -30,6 +30,9 @@ fn prepare(command: &str) -> Environment {
     environment.run_ok(&format!("{learn} flows.jsonl --dir policies"));
     environment.run_ok(&format!("{learn} flows.jsonl.gz --dir ../main/policies"));
     match command {
+        "allow" => environment.write("db.yaml", POLICY),
+        "check" => environment
+            .write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/deploy/api:8080'}]"),
         "audit" => environment.write("../main/manifests/policy.yaml", POLICY),
         "demote" => drop(environment.run_ok("promote --all -n shop --dir policies")),
         "ack" => {

@@ -368,7 +368,7 @@ fn lists_denials_by_policies_of_others() {
     ----- stderr -----
     1 flow received: 0 learned, 0 uncovered, 1 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: 1 Denied
-    hint: to mend your policy files, run kubectl netenf allow ID --into PATH --input-file denied.jsonl --cluster-state state.yaml --dir policies
+    hint: to fix your policy files, run kubectl netenf allow ID --into PATH --input-file denied.jsonl --cluster-state state.yaml --dir policies
     ");
     environment.run_ok(&format!("learn {input}"));
     let stored = environment.run("violations --exit-code --dir policies");

@@ -37,7 +37,7 @@ pub mod ignored;
 mod missing_rule;
 mod network_note;
 mod opening;
-mod party;
+mod peer_group;
 mod policies;
 
 pub use crate::evaluator::connection::Verdict;
@@ -46,7 +46,7 @@ pub use answer::{FamilyVerdicts, QueryAnswer};
 pub use connection::Query;
 pub use missing_rule::{MissingRule, SelectingPolicy, Subject};
 pub use opening::Opening;
-pub(crate) use party::selector_of;
+pub(crate) use peer_group::selector_of;
 pub use policies::{
     ApplicablePolicies, PolicyScope, applicable_policies, in_scope, without_rules,
     written_authorization_policy,

@@ -15,7 +15,11 @@ pub trait Files {
     /// Whether a policy of this name exists, in the files or elsewhere.
     fn has_policy(&self, namespace: &str, name: &str) -> bool;
 
-    /// Whether `file` is part of it. A kustomization may also deploy files from other folders.
+    /// Whether a kustomization adds its labels to the `matchLabels` of peers.
+    fn adds_labels(&self) -> bool;
+
+    /// Whether `file` is its own. A kustomization also deploys files from other folders, and files that
+    /// other environments share.
     fn contains(&self, file: &Path) -> bool;
 
     /// Whether anything exists at `path`.

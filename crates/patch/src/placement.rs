@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use crate::extension::additions;
 use crate::files::{FileChange, Files, Folder};
 use crate::manual::{ManualRule, foreign_rule};
-use crate::rule::Kind;
+use crate::rule::{Kind, with_expressions};
 use crate::yaml::{self, EditError, Place};
 
 /// The changes that add some rules.
@@ -44,10 +44,11 @@ struct Neighbour<'a> {
 impl Patch {
     /// Places each of `rules`.
     pub fn new(files: &impl Files, rules: &[MissingRule]) -> Self {
-        let mut patch = Self::default();
+        let (mut patch, adds_labels) = (Self::default(), files.adds_labels());
         for rule in rules {
-            if let Err(manual) = patch.add(files, rule) {
-                patch.manual.push(*manual);
+            let written = if adds_labels { with_expressions(rule) } else { rule.clone() };
+            if let Err(manual) = patch.add(files, &written) {
+                patch.manual.push(ManualRule { rule: rule.clone(), ..*manual });
             }
         }
         patch
@@ -163,7 +164,11 @@ impl Patch {
                 self.set(neighbour.file, Some(beside), new);
                 neighbour.file.to_owned()
             }
-            None => return Err("it is outside the given folder".to_owned()),
+            None => {
+                return Err(
+                    "it is outside the given folder, or other environments share it".to_owned()
+                );
+            }
         };
         let object = PolicyObject::namespaced(kind.name(), namespace, name);
         self.created.push((rule.clone(), OwnPolicy { kind, object, file, rule_path: None }));

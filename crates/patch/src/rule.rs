@@ -2,7 +2,7 @@
 
 use netenf_analysis::query::MissingRule;
 use netenf_objects::{Language, NAMESPACE_NAME};
-use netenf_policy::{Direction, PolicyObject};
+use netenf_policy::{Direction, Operator, PolicyObject, Requirement};
 use netenf_proposals::backend::{self, Target, TargetRule};
 use netenf_proposals::render;
 use serde_json::{Value, json};
@@ -88,6 +88,21 @@ impl Kind {
         }
         spec
     }
+}
+
+/// The rule with `matchExpressions` for the pods of another namespace, which Kustomize leaves as they are.
+pub(crate) fn with_expressions(rule: &MissingRule) -> MissingRule {
+    let mut rule = rule.clone();
+    if let Target::Pods(namespace, selector) = &mut rule.peer
+        && *namespace != rule.subject.namespace
+    {
+        let labels = std::mem::take(&mut selector.labels);
+        selector.requirements.extend(labels.iter().map(|(key, value)| Requirement {
+            key: key.into(),
+            operator: Operator::In([value.into()].into()),
+        }));
+    }
+    rule
 }
 
 /// Removes the policy's own namespace from the peers of a rule, so that the file works in any namespace.

@@ -16,8 +16,7 @@ use netenf_store::PlainFolder;
 use super::Args;
 use super::effect::{SideEffects, diff};
 use super::request::Request;
-use crate::args::GlobalArgs;
-use crate::commands::diff::connectivity;
+use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, list_some, pluralize, print, report};
 use crate::wiring::policies::overview::{Declaring, Inventory};
@@ -35,7 +34,7 @@ const MAX_PROBLEMS: usize = 5;
 #[command(mut_arg("render", |flag| flag.hide(true)))]
 pub(super) struct IntoArgs {
     /// File or repository with your own policies, which gets the rules
-    #[arg(id = "into", long = "into", value_name = "PATH", conflicts_with_all = ["any", "peer"])]
+    #[arg(id = "into", long = "into", value_name = "PATH", conflicts_with_all = ["any", "except", "peer"])]
     pub(super) path: Option<PathBuf>,
     #[command(flatten)]
     flows: FlowInput,
@@ -82,7 +81,7 @@ impl Args {
         }
         let requests = match named {
             Some(request) => vec![request],
-            None => self.dropped_requests(&self.drops(&global, &inventory)?)?,
+            None => self.dropped_requests(&Self::drops(&global, &inventory)?, &inventory)?,
         };
         let mut job = Job { global, place, inventory, requests };
         let (patch, effects, queries) = job.plan()?;
@@ -94,8 +93,12 @@ impl Args {
         if self.dry_run.mode.is_none() {
             job.write(&patch)?;
         }
-        job.show(&patch, &effects, &queries, self.dry_run.suffix())?;
-        Ok(if patch.manual.is_empty() { Exit::Done } else { Exit::Negative })
+        job.show(&patch, &effects, &queries, self.dry_run.mode)?;
+        Ok(if patch.manual.is_empty() {
+            job.inventory.fail_if_unread(Exit::Done)
+        } else {
+            Exit::Negative
+        })
     }
 
     /// The flags with the cluster of the kubeconfig, unless files stand for it or there is none.
@@ -119,11 +122,7 @@ impl Args {
         Ok(on_cluster)
     }
 
-    fn drops(
-        &self,
-        global: &GlobalArgs,
-        inventory: &Inventory,
-    ) -> Result<Vec<Violation>, CommandError> {
+    fn drops(global: &GlobalArgs, inventory: &Inventory) -> Result<Vec<Violation>, CommandError> {
         if direct_flows::lacks_agent(global) {
             let recent = direct_flows::recent(global, &Recording::default())?;
             return Ok(drops::find(&[], &recent.learned, &recent.index));
@@ -203,7 +202,7 @@ impl Job {
         patch: &Patch,
         effects: &SideEffects,
         queries: &[Query],
-        suffix: &str,
+        dry_run: Option<DryRun>,
     ) -> Result<(), CommandError> {
         let mut text: String =
             patch.files.iter().map(|(file, change)| diff(file, change)).collect();
@@ -215,18 +214,17 @@ impl Job {
         for query in queries.iter().filter(|_| patch.manual.is_empty()) {
             text.push_str(&escaped(&format!("{state}: {}\n", describe(query))));
         }
-        if !effects.opened.is_empty() {
-            text.push_str(&format!("this also allows:\n{}", connectivity::text(&effects.opened)));
-        } else if !patch.files.is_empty() {
-            text.push_str("this allows nothing else\n");
+        if !patch.files.is_empty() {
+            text.push_str(&effects.text());
         }
         print(&text)?;
         self.report_remarks(patch)?;
         if !patch.files.is_empty() {
-            report(&format!(
-                "{} changed{suffix}; apply or commit the change",
-                pluralize(patch.files.len(), "file")
-            ));
+            let files = pluralize(patch.files.len(), "file");
+            report(&match dry_run {
+                None => format!("{files} changed; apply or commit the change"),
+                Some(_) => format!("{files} would change; run the command without --dry-run"),
+            });
         } else if patch.manual.is_empty() {
             report("no file changed; if the cluster blocks the connection, apply the files");
         }
@@ -243,9 +241,11 @@ impl Job {
         let mut notes = std::collections::BTreeSet::new();
         for request in self.requests.iter().filter(|_| patch.manual.is_empty()) {
             let (query, opening) = request.evaluate(&context, &reach)?;
-            let answer = query.evaluate(&context, &reach)?;
             notes.extend(opening.notes);
-            if answer.verdict != Verdict::Denied {
+            // A query needs the addresses of nodes, which a rule of Cilium does not.
+            if let Ok(answer) = query.evaluate(&context, &reach)
+                && answer.verdict != Verdict::Denied
+            {
                 notes.extend(answer.remarks);
             }
         }
@@ -259,7 +259,9 @@ impl Job {
                 ));
             }
         }
-        notes.iter().for_each(|note| report_note(note));
+        for note in notes {
+            report_note(&note);
+        }
         Ok(())
     }
 }

@@ -14,6 +14,7 @@ use super::{Args, without_external};
 use crate::commands::check::parse_destination;
 use crate::error::CommandError;
 use crate::wiring::drops;
+use crate::wiring::policies::overview::{Inventory, addressable};
 
 /// A connection, with its ends as `check` takes them.
 #[derive(Debug, PartialEq, Eq)]
@@ -40,6 +41,12 @@ impl Args {
     /// The connection of `--from` and `--to`, if they are given.
     pub(super) fn named_request(&self) -> Result<Option<Request>, CommandError> {
         let (Some(from), Some(to)) = (&self.from, &self.to) else { return Ok(None) };
+        if !self.cidr.is_empty() || self.name || self.addresses {
+            return Err(CommandError::usage(
+                "with --into, --cidr, --name and --addresses need an ID",
+            )
+            .with_hint("give the network or the name to --from or --to"));
+        }
         let (to, port, protocol) = parse_destination(to)?;
         let [from, to] = [from.as_str(), to].map(|end| without_external(end).to_owned());
         Ok(Some(Request { from, to, transport: (protocol, port) }))
@@ -49,6 +56,7 @@ impl Args {
     pub(super) fn dropped_requests(
         &self,
         drops: &[Violation],
+        inventory: &Inventory,
     ) -> Result<Vec<Request>, CommandError> {
         let mut requests = Vec::new();
         for id in &self.ids {
@@ -70,8 +78,8 @@ impl Args {
                     CommandError::negative(format!("{connection} has no port"))
                         .with_hint("only TCP, UDP and SCTP can be allowed")
                 })?;
-                for from in self.ends(&drop.source, false)? {
-                    for to in self.ends(&drop.dest, true)? {
+                for from in self.ends(&drop.source, false, inventory)? {
+                    for to in self.ends(&drop.dest, true, inventory)? {
                         let request = Request { from: from.clone(), to, transport };
                         if !requests.contains(&request) {
                             requests.push(request);
@@ -84,9 +92,14 @@ impl Args {
     }
 
     /// What a rule allows for a peer, by the flags.
-    fn ends(&self, peer: &PeerRef, is_server: bool) -> Result<Vec<String>, CommandError> {
+    fn ends(
+        &self,
+        peer: &PeerRef,
+        is_server: bool,
+        inventory: &Inventory,
+    ) -> Result<Vec<String>, CommandError> {
         if let Some(workload) = workload_of(peer) {
-            return Ok(vec![EndpointPattern::from_workload(&workload).to_string()]);
+            return Ok(vec![EndpointPattern::from_workload(&addressable(workload)).to_string()]);
         }
         let addresses: Vec<String> = peer.address.iter().chain(&peer.addresses).cloned().collect();
         let name = netenf_proposals::text::peer(peer);
@@ -105,6 +118,9 @@ impl Args {
             }
             _ if self.name && is_server => peer.names.clone(),
             PeerType::ApiServer => vec![EndpointPattern::ApiServer.to_string()],
+            PeerType::Node if inventory.needs_all_nodes(&addresses) => {
+                vec![EndpointPattern::AnyNode.to_string()]
+            }
             _ if addresses.is_empty() && is_server => peer.names.clone(),
             _ => addresses,
         };

@@ -45,16 +45,17 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, path: &Path) -> Result<Exit,
         }
     };
     let all: Vec<Checked> = entries.into_iter().map(check).collect();
-    print(&match args.output {
-        None => text(&name, &all),
-        Some(Format::Json) => output::json(&json::Report::new(&name, &all, policies.ignored()))?,
-        Some(Format::Junit) => junit::report(&name, &all),
-    })?;
-    Ok(policies.fail_if_unreadable(if count_failed(&all) == 0 {
+    let exit = policies.fail_if_unreadable(if count_failed(&all) == 0 {
         Exit::Done
     } else {
         Exit::Negative
-    }))
+    });
+    print(&match args.output {
+        None => text(&name, &all),
+        Some(Format::Json) => output::json(&json::Report::new(&name, &all, policies.ignored()))?,
+        Some(Format::Junit) => junit::report(&name, &all, exit),
+    })?;
+    Ok(exit)
 }
 
 impl Checked {

@@ -57,8 +57,8 @@ pub(crate) enum Event<'a> {
     Tick,
 }
 
-/// The course of a stream.
-struct Course<'a> {
+/// The progress of a stream.
+struct StreamProgress<'a> {
     server: &'a FlowServer,
     spinner: Spinner,
     flows: u64,
@@ -121,7 +121,7 @@ impl DirectSource {
                 ServerKind::Goldmane => goldmane::read(target, backlog, &output).await,
             }
         });
-        let mut course = Course::new(server, spinner);
+        let mut progress = StreamProgress::new(server, spinner);
         let (started, mut batch) = (Instant::now(), Vec::with_capacity(CAPACITY));
         let (mut is_caught_up, mut unreadable) = (false, 0);
         let result = 'read: loop {
@@ -137,12 +137,12 @@ impl DirectSource {
             });
             // The client's state counts only after all that it delivered.
             batch.extend(std::iter::from_fn(|| queue.try_recv().ok()));
-            course.add(&batch);
+            progress.add(&batch);
             let is_new_end = !is_caught_up && *has_backlog.borrow();
             if is_new_end {
                 is_caught_up = true;
                 // The caller may say what happens next.
-                course.spinner.clear();
+                progress.spinner.clear();
             }
             let known = std::mem::replace(&mut unreadable, output.counts.borrow().unreadable);
             let events = batch
@@ -157,21 +157,21 @@ impl DirectSource {
                 }
             }
             batch.clear();
-            let checked = course.check(&output, refusal.borrow().as_ref());
+            let checked = progress.check(&output, refusal.borrow().as_ref());
             let left = extent.left(started);
             let is_over = is_caught_up && left.is_some_and(|left| left.is_zero());
             if checked.is_err() || is_over || interrupt.is_caught() {
-                if let Some(gap) = course.open_gap() {
-                    course.warn_of_gap(&gap);
+                if let Some(gap) = progress.open_gap() {
+                    progress.warn_of_gap(&gap);
                     let _ = visit(Event::Gap(&gap))?;
                 }
                 break checked;
             }
-            course.spinner.show(course.flows, left.filter(|_| is_caught_up));
+            progress.spinner.show(progress.flows, left.filter(|_| is_caught_up));
         };
         if unreadable > 0 {
             let sample = &output.counts.borrow().unreadable_sample;
-            course.warn(&format!("cannot read {unreadable} of the records: {sample}"));
+            progress.warn(&format!("cannot read {unreadable} of the records: {sample}"));
         }
         result
     }
@@ -190,9 +190,9 @@ impl Extent {
     }
 }
 
-// === impl Course ===
+// === impl StreamProgress ===
 
-impl<'a> Course<'a> {
+impl<'a> StreamProgress<'a> {
     fn new(server: &'a FlowServer, spinner: Spinner) -> Self {
         Self {
             server,

@@ -38,6 +38,7 @@ mod draft;
 mod editing;
 
 pub(crate) use draft::Draft;
+pub(crate) use editing::addressable;
 
 /// Whether the objects that declare connections are kept.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

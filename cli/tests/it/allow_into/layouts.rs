@@ -132,12 +132,12 @@ fn a_link_is_followed_only_within_the_repository(
     assert_eq!(is_allowed(&environment, WEB_TO_API, target), code == 0);
 }
 
-#[test]
-fn the_diff_shows_no_line_of_a_secret() {
+#[rstest]
+fn the_diff_shows_no_line_of_another_object(#[values("Secret", "ConfigMap")] kind: &str) {
     let environment = shop();
     let secret =
         "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData:\n  password: hunter2";
-    environment.write("own.yaml", format!("{DENY_ALL}---\n{secret}"));
+    environment.write("own.yaml", format!("{DENY_ALL}---\n{}", secret.replace("Secret", kind)));
     let run = mend(&environment, WEB_TO_API, "own.yaml");
     assert!(!run.to_string().contains("hunter2"), "{run}");
 }

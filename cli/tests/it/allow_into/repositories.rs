@@ -7,8 +7,11 @@ use super::{API, DENY_ALL, WEB_TO_API, shop};
 use crate::environment::{Environment, Run};
 
 fn render(environment: &Environment, line: &str) -> Run {
+    run_with_renderers(environment, &format!("{line} {WEB_TO_API} --cluster-state state.yaml"))
+}
+
+fn run_with_renderers(environment: &Environment, line: &str) -> Run {
     let programs = ["kubectl", "helm"].map(|name| peer_program(name).with_file_name(""));
-    let line = format!("{line} {WEB_TO_API} --cluster-state state.yaml");
     let mut command = environment.command(&line.split(' ').collect::<Vec<_>>());
     environment.run_command(command.env("PATH", std::env::join_paths(programs).unwrap()), b"")
 }
@@ -38,6 +41,10 @@ fn overlays(fields: &str) -> Environment {
 #[rstest]
 #[case::repository(
     "repo --environment prod",
+    "overlays/prod/api-ingress.yaml overlays/prod/kustomization.yaml overlays/prod/web-egress.yaml"
+)]
+#[case::base(
+    "repo/base -n shop",
     "base/kustomization.yaml base/policies/api.yaml base/policies/web-egress.yaml"
 )]
 #[case::overlay(
@@ -45,7 +52,7 @@ fn overlays(fields: &str) -> Environment {
     "overlays/prod/api-ingress.yaml overlays/prod/kustomization.yaml overlays/prod/web-egress.yaml"
 )]
 #[ignore = "needs kubectl and Helm; `make test-all` runs it"]
-fn only_files_below_the_path_change(#[case] path: &str, #[case] expected: &str) {
+fn only_files_of_the_path_and_the_environment_change(#[case] path: &str, #[case] expected: &str) {
     let environment = overlays("");
     let (before, run) =
         (environment.files("repo"), render(&environment, &format!("allow --into {path}")));
@@ -53,9 +60,8 @@ fn only_files_below_the_path_change(#[case] path: &str, #[case] expected: &str) 
         environment.files("repo").into_iter().filter(|(name, text)| before.get(name) != Some(text));
     assert_eq!(changed.map(|(name, _)| name).collect::<Vec<_>>().join(" "), expected, "{run}");
     assert_eq!(
-        run.stderr.contains("api.yaml is also deployed to test"),
-        expected.contains("base"),
-        "{run}"
+        render(&environment, "check -k repo/overlays/test").code == 0,
+        expected.contains("base")
     );
     assert_eq!(render(&environment, "check -k repo/overlays/prod").code, 0);
 }
@@ -64,7 +70,7 @@ fn only_files_below_the_path_change(#[case] path: &str, #[case] expected: &str) 
 #[ignore = "needs kubectl and Helm; `make test-all` runs it"]
 fn a_change_that_a_kustomization_undoes_is_not_written() {
     let patch = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: api}, spec: {ingress: [{ports: [{port: 1}]}]}}";
-    let environment = overlays("patches:\n- path: patch.yaml\n");
+    let environment = overlays("patches:\n- path: patch.yaml\n  target: {kind: NetworkPolicy}\n");
     for name in ["prod", "test"] {
         environment.write(&format!("repo/overlays/{name}/patch.yaml"), format!("---\n{patch}"));
     }
@@ -106,4 +112,20 @@ fn for_a_template_the_rule_and_the_place_are_printed(
             .all(|part| run.stdout.contains(part)),
         "{run}"
     );
+}
+
+#[test]
+#[ignore = "needs kubectl and Helm; `make test-all` runs it"]
+fn common_labels_do_not_reach_a_peer_in_another_namespace() {
+    let environment = shop();
+    let web = super::deployment("shop", "web", "app: web");
+    environment.write("repo/all.yaml", format!("{DENY_ALL}{web}"));
+    environment
+        .write("repo/kustomization.yaml", "commonLabels: {team: shop}\nresources:\n- all.yaml\n");
+    let connection =
+        "--from shop/deploy/web --to monitoring/deploy/prometheus:9090 --cluster-state state.yaml";
+    for line in ["allow --into repo", "check -k repo"] {
+        let run = run_with_renderers(&environment, &format!("{line} {connection}"));
+        assert_eq!(run.code, 0, "{run}");
+    }
 }

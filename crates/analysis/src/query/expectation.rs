@@ -244,7 +244,8 @@ impl<'a> Checker<'a> {
         }
     }
 
-    /// What `check` says beside the verdict, such as that the client cannot look up the name.
+    /// What `check` says beside the verdict, such as that HTTP rules apply. Fails if a client cannot
+    /// look up the name of the server.
     fn remarks_on_allowed(
         &self,
         query: &Query,
@@ -254,7 +255,11 @@ impl<'a> Checker<'a> {
         let servers = servers.into_iter().filter_map(|some| Some((some.end.endpoints, some.port?)));
         let servers = servers.filter(|(endpoints, _)| !endpoints.is_empty()).collect();
         let ends = Ends { clients: clients.endpoints, servers, notes: Vec::new() };
-        Ok(query.evaluate_between(&self.context, self.reach, ends)?.remarks)
+        let answer = query.evaluate_between(&self.context, self.reach, ends)?;
+        match answer.lookup.filter(|lookup| lookup.verdict == Verdict::Denied) {
+            Some(lookup) => Err(QueryError::not_found(lookup.reason.unwrap_or(lookup.name))),
+            None => Ok(answer.remarks),
+        }
     }
 }
 

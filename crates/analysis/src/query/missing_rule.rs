@@ -8,6 +8,9 @@ use netenf_proposals::backend::Target;
 
 use crate::reachability::Reachability;
 
+/// The labels that usually name an application.
+const NAME_LABELS: [&str; 4] = ["app", "app.kubernetes.io/name", "k8s-app", "name"];
+
 /// A rule that one end of a connection lacks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MissingRule {
@@ -82,12 +85,16 @@ impl SelectingPolicy {
             pod.is_some_and(|pod| pod.namespace == first.namespace && pod.labels == first.labels)
         };
         let is_shared = |policy: &Policy| {
-            // A policy that asks for none of the workload's own labels is meant for other pods too.
-            let other_labels =
-                first.labels.filtered(|key| subject.selector.labels.value(key).is_none());
+            // A policy is meant for other pods too, unless it asks for the name or the whole selector.
+            let requires = |key: &str| {
+                !policy.subject.pods.matches(&first.labels.filtered(|other| other != key))
+            };
+            let keys = || subject.selector.labels.iter().map(|(key, _)| key);
+            let is_specific = keys().filter(|key| NAME_LABELS.contains(key)).any(requires)
+                || (keys().len() > 0 && keys().all(requires));
             let others =
                 workloads.iter().filter(|(_, endpoints)| !endpoints.iter().any(is_subject));
-            policy.subject.pods.matches(&other_labels)
+            !is_specific
                 || !pods.iter().all(|pod| selects(policy, pod))
                 || others.flat_map(|(_, endpoints)| endpoints).any(|pod| selects(policy, pod))
         };

@@ -11,7 +11,7 @@ use netenf_policy::{
 use netenf_proposals::backend::Target;
 
 use super::destination::Target as Destination;
-use super::party::Party;
+use super::peer_group::{PeerGroup, resolve};
 use super::{MissingRule, Query, QueryContext, SelectingPolicy, Subject};
 use crate::connection::denied_end::DeniedEnd;
 use crate::connection::dns::{Dns, DnsVerdict};
@@ -29,8 +29,8 @@ pub struct Opening {
     pub obstacles: BTreeSet<String>,
     /// What the rules leave denied.
     pub notes: BTreeSet<String>,
-    clients: Vec<Party>,
-    servers: Vec<(Party, (Protocol, u16))>,
+    clients: Vec<PeerGroup>,
+    servers: Vec<(PeerGroup, (Protocol, u16))>,
 }
 
 struct Finder<'a> {
@@ -51,18 +51,16 @@ impl Query {
         reach: &Reachability,
     ) -> Result<Opening, QueryError> {
         let (index, workloads) = (context.index, context.workloads_with_endpoints());
-        let sources = context.resolve(&self.from, reach)?.endpoints;
-        let clients = Party::split(index, &workloads, Some(&self.from), sources);
+        let sources = resolve(context, reach, &self.from)?;
+        let clients = PeerGroup::split(index, &workloads, Some(&self.from), sources);
         let mut servers = Vec::new();
         for (destination, port) in &self.targets {
             let (pattern, endpoints) = match destination {
                 Destination::Endpoint(endpoint) => (None, vec![endpoint.clone()]),
-                Destination::Pattern(pattern) => {
-                    (Some(pattern), context.resolve(pattern, reach)?.endpoints)
-                }
+                Destination::Pattern(pattern) => (Some(pattern), resolve(context, reach, pattern)?),
             };
-            let parties = Party::split(index, &workloads, pattern, endpoints);
-            servers.extend(parties.into_iter().map(|party| (party, (self.protocol, *port))));
+            let groups = PeerGroup::split(index, &workloads, pattern, endpoints);
+            servers.extend(groups.into_iter().map(|group| (group, (self.protocol, *port))));
         }
         let dns = Dns::new(index, reach, index.dns());
         let mut finder = Finder { context, reach, workloads, dns, opening: Opening::default() };
@@ -74,8 +72,8 @@ impl Query {
             }
         }
         // A deny rule for a part of a range, such as the metadata service, is meant to stay.
-        let is_range = |party: &Party| matches!(party.targets[..], [Target::Block(block)] if block.prefix_len() < block.max_prefix_len());
-        let has_range = clients.iter().chain(servers.iter().map(|(party, _)| party)).any(is_range);
+        let is_range = |group: &PeerGroup| matches!(group.targets[..], [Target::Block(block)] if block.prefix_len() < block.max_prefix_len());
+        let has_range = clients.iter().chain(servers.iter().map(|(group, _)| group)).any(is_range);
         let mut opening = finder.opening;
         if has_range && denials.iter().any(Vec::is_empty) {
             let denials = denials.into_iter().flatten();
@@ -96,7 +94,7 @@ impl Opening {
     /// The ports between two ends that the query asks for.
     pub fn asked_ports(&self, source: &LinkEndpoint, destination: &LinkEndpoint) -> TransportSet {
         let mut ports = TransportSet::default();
-        let servers: Vec<&Party> = self.servers.iter().map(|(party, _)| party).collect();
+        let servers: Vec<&PeerGroup> = self.servers.iter().map(|(group, _)| group).collect();
         if contains(&Vec::from_iter(&self.clients), source) && contains(&servers, destination) {
             for (_, (protocol, port)) in &self.servers {
                 ports.insert(*protocol, *port..=*port);
@@ -112,7 +110,7 @@ impl Finder<'_> {
     /// Adds the missing rules of a call, and returns the rules that deny it, in words.
     fn add_call(
         &mut self,
-        ends: [&Party; 2],
+        ends: [&PeerGroup; 2],
         transport: (Protocol, u16),
         via: &Via,
     ) -> Vec<String> {
@@ -142,7 +140,7 @@ impl Finder<'_> {
     fn add_end(
         &mut self,
         end: &DeniedEnd,
-        [client, server]: [&Party; 2],
+        [client, server]: [&PeerGroup; 2],
         transport: (Protocol, u16),
     ) {
         let (own, other) = end.direction.subject_and_peer(client, server);
@@ -193,8 +191,8 @@ impl Finder<'_> {
     /// Adds what the client lacks to resolve the name of the server, or to use it as its DNS server.
     fn add_lookup(
         &mut self,
-        client: &Party,
-        (server, transport): (&Party, (Protocol, u16)),
+        client: &PeerGroup,
+        (server, transport): (&PeerGroup, (Protocol, u16)),
         is_named: bool,
     ) {
         let Some(pod) = client.endpoints.first().filter(|pod| pod.as_pod().is_some()) else {
@@ -205,12 +203,12 @@ impl Finder<'_> {
             matches!(self.dns.evaluate(&self.reach.prepare(pod.clone())), DnsVerdict::Denied(..));
         let mut resolvers = Vec::new();
         for (endpoint, port) in self.dns.endpoints() {
-            let parties = Party::split(index, &self.workloads, None, vec![endpoint.clone()]);
-            resolvers.extend(parties.into_iter().map(|party| (party, port)));
+            let groups = PeerGroup::split(index, &self.workloads, None, vec![endpoint.clone()]);
+            resolvers.extend(groups.into_iter().map(|group| (group, port)));
         }
         let is_dns = resolvers
             .iter()
-            .any(|(party, port)| party.targets == server.targets && *port == transport.1);
+            .any(|(group, port)| group.targets == server.targets && *port == transport.1);
         if is_denied && !is_named && !is_dns {
             let name =
                 client.subject(index).map_or_else(|| endpoint_name(pod), |subject| subject.title);
@@ -242,7 +240,7 @@ impl Finder<'_> {
 
     /// What Cilium's DNS proxy must pass so that a rule for the name of `server` works; `None` if it does
     /// already, or if no such rule is needed.
-    fn proxy_lookups(&self, pod: &Endpoint, server: &Party) -> Option<String> {
+    fn proxy_lookups(&self, pod: &Endpoint, server: &PeerGroup) -> Option<String> {
         let [Target::DomainName(name)] = &server.targets[..] else { return None };
         let (allowed, domain) = (self.context.index.allowed_lookups(pod), DomainName::parse(name)?);
         if allowed.is_empty() {
@@ -292,9 +290,9 @@ impl Finder<'_> {
         }
     }
 
-    fn add_obstacle(&mut self, party: &Party) {
-        let name = endpoint_name(&party.endpoints[0]);
-        self.opening.obstacles.insert(match party.endpoints[0] {
+    fn add_obstacle(&mut self, group: &PeerGroup) {
+        let name = endpoint_name(&group.endpoints[0]);
+        self.opening.obstacles.insert(match group.endpoints[0] {
             Endpoint::DomainName(_) => {
                 format!("only Cilium's policies can name {name}; give its addresses or a CIDR")
             }
@@ -311,10 +309,10 @@ impl Finder<'_> {
     }
 }
 
-/// Whether all that `end` stands for is among `parties`.
-fn contains(parties: &[&Party], end: &LinkEndpoint) -> bool {
-    let endpoints = || parties.iter().flat_map(|party| &party.endpoints);
-    let targets = || parties.iter().flat_map(|party| &party.targets);
+/// Whether all that `end` stands for is among `groups`.
+fn contains(groups: &[&PeerGroup], end: &LinkEndpoint) -> bool {
+    let endpoints = || groups.iter().flat_map(|group| &group.endpoints);
+    let targets = || groups.iter().flat_map(|group| &group.targets);
     let has_node = |wanted| {
         endpoints()
             .any(|endpoint| matches!(endpoint, Endpoint::Node { name, .. } if name == wanted))
@@ -326,7 +324,7 @@ fn contains(parties: &[&Party], end: &LinkEndpoint) -> bool {
     };
     match end {
         LinkEndpoint::Workload(workload) => {
-            parties.iter().any(|party| party.workload.as_ref() == Some(workload))
+            groups.iter().any(|group| group.workload.as_ref() == Some(workload))
         }
         LinkEndpoint::Nodes(names) => names.iter().all(has_node),
         LinkEndpoint::ExternalAddresses(ranges) => ranges.iter().all(has_range),

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::RepositoryArgs;
 use super::tree::{Tree, items, kustomization_file, real_path, repository_top};
+use super::{Repository, RepositoryArgs};
 use crate::error::LoadError;
 use crate::template::CHART;
 
@@ -118,25 +118,63 @@ impl Editable {
         folders.into_iter().filter_map(listing).collect()
     }
 
-    /// The environments besides the chosen one that deploy `file`.
+    /// Whether a kustomization in the folder or above it adds labels to selectors.
+    pub fn adds_labels(&self) -> bool {
+        let texts = BTreeMap::new();
+        // An overlay may have its base anywhere in the repository.
+        let Ok(tree) = Tree::scan(
+            if self.kustomization().is_some() { &self.top } else { &self.path },
+            &[],
+            &texts,
+        ) else {
+            return false;
+        };
+        let files = tree.kustomizations.iter().filter_map(|folder| kustomization_file(folder));
+        files.filter_map(|file| tree.fields(&file).ok()).any(|fields| {
+            fields["commonLabels"].is_object()
+                || items(&fields["labels"]).iter().any(|labels| labels["includeSelectors"] == true)
+        })
+    }
+
+    /// The environments besides the chosen one that deploy `file`, or for a new file one beside it.
     pub fn other_environments(&self, file: &Path) -> Vec<String> {
-        let Some(repository) =
-            self.path.is_dir().then(|| self.args.open(&self.path, None).ok()).flatten()
-        else {
-            return Vec::new();
-        };
-        let Some(chosen) = self.args.environment.as_ref().and_then(|name| repository.find(name))
-        else {
-            return Vec::new();
-        };
+        let Some((repository, chosen)) = self.chosen_environment() else { return Vec::new() };
+        let is_known = repository
+            .parts
+            .iter()
+            .flat_map(|part| &part.manifests)
+            .any(|manifest| manifest.file == file);
         let has_file = |part: &usize| {
-            repository.parts[*part].manifests.iter().any(|manifest| manifest.file == file)
+            let mut files = repository.parts[*part].manifests.iter().map(|manifest| &manifest.file);
+            files.any(|other| other == file || (!is_known && other.parent() == file.parent()))
         };
         let others = repository
             .environments
             .iter()
-            .filter(|(_, parts)| *parts != chosen && parts.iter().any(has_file));
+            .filter(|(_, parts)| **parts != chosen && parts.iter().any(has_file));
         others.map(|(name, _)| name.clone()).collect()
+    }
+
+    /// For a file that other environments share, the kustomization by which only the chosen one deploys it.
+    pub fn overlay_of(&self, file: &Path) -> Option<PathBuf> {
+        let (repository, chosen) = self.chosen_environment()?;
+        let others = repository.environments.values().filter(|parts| **parts != chosen).flatten();
+        let shared: BTreeSet<&PathBuf> =
+            others.map(|part| &repository.parts[*part].folder).collect();
+        let own = chosen.iter().map(|part| &repository.parts[*part]).find(|part| {
+            !shared.contains(&part.folder)
+                && part.manifests.iter().any(|manifest| manifest.file == file)
+        })?;
+        kustomization_file(&own.folder)
+            .filter(|overlay| self.contains(overlay) && !self.other_environments(file).is_empty())
+    }
+
+    /// The repository, and the positions of the parts of `--environment`.
+    fn chosen_environment(&self) -> Option<(Arc<Repository>, Vec<usize>)> {
+        let name = self.args.environment.as_ref().filter(|_| self.path.is_dir())?;
+        let repository = self.args.open(&self.path, None).ok()?;
+        let parts = repository.find(name)?.clone();
+        Some((repository, parts))
     }
 
     /// The flags that read the folder anew, with `texts` in place of its files.

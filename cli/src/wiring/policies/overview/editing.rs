@@ -5,11 +5,13 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use netenf_api::Violation;
-use netenf_learn::{PeerType, Workload, label};
+use netenf_learn::{Workload, label};
 use netenf_loader::{ClusterObjects, Editable};
 use netenf_objects::{Diagnostic, Index};
 use netenf_patch::{Files, Folder, Listing, Patch};
 use netenf_policy::{PodEndpoint, PolicyObject};
+use netenf_proposals::render;
+use netenf_workflow::workload_of;
 
 use super::Inventory;
 use crate::error::CommandError;
@@ -18,6 +20,14 @@ use crate::error::CommandError;
 pub(crate) struct UserFiles<'a> {
     inventory: &'a Inventory,
     place: &'a Editable,
+}
+
+/// The workload with a name that a query can parse. Pods without a known owner are named by their labels.
+pub(crate) fn addressable(workload: Workload) -> Workload {
+    if &*workload.kind != "Pods" {
+        return workload;
+    }
+    Workload::new(workload.namespace, "Pod", workload.name.replace('/', "_"))
 }
 
 impl Inventory {
@@ -29,6 +39,16 @@ impl Inventory {
     /// What the recording or the folder shows as denied.
     pub(crate) fn denials(&self) -> &[Violation] {
         &self.denials
+    }
+
+    /// Whether only a rule for all nodes can name the node with these addresses.
+    pub(crate) fn needs_all_nodes(&self, addresses: &[String]) -> bool {
+        let index = &self.sources.index;
+        let mut known = addresses
+            .iter()
+            .filter_map(|address| address.parse().ok())
+            .map(|address| index.endpoint_at(address));
+        index.is_for_cilium() && !known.any(|endpoint| endpoint.node().is_some())
     }
 
     /// What could not be read or evaluated, each with its place.
@@ -44,12 +64,9 @@ impl Inventory {
         let mut labels = BTreeMap::new();
         let ends = self.traffic.edges.iter().flat_map(|edge| [&*edge.source, &*edge.destination]);
         for end in ends.chain(&self.denied_ends) {
-            let peer = &end.peer;
-            if let (Some(namespace), Some(kind), Some(name), Some(own)) =
-                (&peer.namespace, &peer.kind, &peer.name, &end.labels)
-                && matches!(PeerType::from(&peer.kind), PeerType::Workload | PeerType::Pod)
+            if let Some((workload, own)) =
+                workload_of(&render::peer(&end.peer)).map(addressable).zip(end.labels.as_ref())
             {
-                let workload = Workload::new(&**namespace, &**kind, &**name);
                 let common = labels.entry(workload).or_insert_with(|| label::stable(own));
                 *common = common.intersection(own);
             }
@@ -125,8 +142,12 @@ impl Files for UserFiles<'_> {
         })
     }
 
+    fn adds_labels(&self) -> bool {
+        self.place.adds_labels()
+    }
+
     fn contains(&self, file: &Path) -> bool {
-        self.place.contains(file)
+        self.place.contains(file) && self.place.overlay_of(file).is_none()
     }
 
     fn exists(&self, path: &Path) -> bool {
@@ -140,9 +161,13 @@ impl Files for UserFiles<'_> {
     fn folder_beside(&self, file: &Path) -> Option<Folder> {
         let root = Some(self.place.path()).filter(|root| root.is_dir())?;
         if !self.contains(file) {
-            let listing =
-                Listing { kustomization: self.place.kustomization()?, prefix: String::new() };
-            return Some(Folder { path: root.to_owned(), listings: vec![listing] });
+            let kustomization =
+                self.place.overlay_of(file).or_else(|| self.place.kustomization())?;
+            let path = kustomization.parent().unwrap_or(root).to_owned();
+            return Some(Folder {
+                path,
+                listings: vec![Listing { kustomization, prefix: String::new() }],
+            });
         }
         let listings = self.place.listings(file).into_iter().map(|(kustomization, entry)| {
             let prefix = entry[..entry.rfind('/').map_or(0, |slash| slash + 1)].to_owned();

@@ -74,7 +74,8 @@ impl Reachability {
     }
 
     /// The same policies, whose lists of ports count unknown verdicts as allowed.
-    pub(crate) fn permissive(&self) -> Self {
+    #[must_use]
+    pub fn permissive(&self) -> Self {
         let engine = Engine::permissive(self.engine.cluster().policies.values().cloned());
         Self { engine: engine.into(), undecided: Undecided::Allowed, ..self.clone() }
     }

@@ -78,7 +78,19 @@ impl End {
     /// Leaves out what `exception` matches. Returns whether it matches anything.
     pub(super) fn remove(&mut self, checker: &Checker<'_>, exception: &Exception) -> bool {
         let before = self.endpoints.len();
-        self.endpoints.retain(|endpoint| !exception.matches(endpoint));
+        // Workloads without running pods may have equal endpoints, and an exception is for only one of them.
+        let mut unused: Vec<&Endpoint> = match exception {
+            Exception::Endpoints(all) => all.iter().collect(),
+            Exception::Addresses(_) | Exception::Name(_) | Exception::World => Vec::new(),
+        };
+        self.endpoints.retain(|endpoint| {
+            let is_template = endpoint.as_pod().is_some_and(|pod| pod.name.is_none());
+            if !is_template || !matches!(exception, Exception::Endpoints(_)) {
+                return !exception.matches(endpoint);
+            }
+            let position = unused.iter().position(|other| *other == endpoint);
+            position.map(|position| unused.swap_remove(position)).is_none()
+        });
         let is_removed = self.endpoints.len() < before;
         match exception {
             Exception::Addresses(range) => self.cut(checker, *range) || is_removed,

@@ -4,22 +4,24 @@ use ipnet::IpNet;
 use netenf_learn::label::PodOrigin;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, ExtendedTarget, Selector};
+use netenf_policy::{Endpoint, ExtendedTarget, Labels, Selector};
 use netenf_proposals::backend::Target;
 
-use super::{Subject, qualified_name};
+use super::{QueryContext, Subject, qualified_name};
 use crate::endpoint::EndpointPattern;
+use crate::error::QueryError;
+use crate::reachability::Reachability;
 
 /// The pods of one workload, or one other endpoint.
 #[derive(Debug, Clone)]
-pub(super) struct Party {
+pub(super) struct PeerGroup {
     pub(super) workload: Option<Workload>,
     pub(super) endpoints: Vec<Endpoint>,
     /// The peers by which a rule names it; none if that is not possible.
     pub(super) targets: Vec<Target>,
 }
 
-impl Party {
+impl PeerGroup {
     /// Groups `endpoints`. A `pattern` that a rule can express is kept as the user wrote it.
     pub(super) fn split(
         index: &Index,
@@ -27,22 +29,36 @@ impl Party {
         pattern: Option<&EndpointPattern>,
         endpoints: Vec<Endpoint>,
     ) -> Vec<Self> {
-        let mut parties: Vec<Self> = Vec::new();
+        let mut groups: Vec<Self> = Vec::new();
         for endpoint in endpoints {
-            let workload = owner(workloads, &endpoint);
+            // Workloads without running pods may have equal endpoints.
+            let has_it = |workload: &Workload| {
+                groups.iter().any(|group| {
+                    group.workload.as_ref() == Some(workload) && group.endpoints.contains(&endpoint)
+                })
+            };
+            let is_named = |workload: &Workload| match pattern {
+                Some(EndpointPattern::Workload { kind, name, .. }) => {
+                    (&*workload.kind, &*workload.name) == (kind, name)
+                }
+                Some(_) | None => false,
+            };
+            let workload = owners(workloads, &endpoint)
+                .min_by_key(|workload| (!is_named(workload), has_it(workload)))
+                .cloned();
             let known =
-                parties.iter_mut().find(|party| workload.is_some() && party.workload == workload);
+                groups.iter_mut().find(|group| workload.is_some() && group.workload == workload);
             match known {
-                Some(party) => party.endpoints.push(endpoint),
+                Some(group) => group.endpoints.push(endpoint),
                 None => {
-                    parties.push(Self { workload, endpoints: vec![endpoint], targets: Vec::new() });
+                    groups.push(Self { workload, endpoints: vec![endpoint], targets: Vec::new() });
                 }
             }
         }
-        for party in &mut parties {
-            party.targets = party.find_targets(index, pattern);
+        for group in &mut groups {
+            group.targets = group.find_targets(index, pattern);
         }
-        parties
+        groups
     }
 
     /// `None` unless a policy can select its pods.
@@ -59,6 +75,9 @@ impl Party {
 
     fn find_targets(&self, index: &Index, pattern: Option<&EndpointPattern>) -> Vec<Target> {
         let endpoint = &self.endpoints[0];
+        // A Service leads to the addresses of the API server without naming it.
+        let is_api_server = pattern == Some(&EndpointPattern::ApiServer)
+            || (pattern.is_none() && index.api_server_endpoints().contains(endpoint));
         match (pattern, endpoint) {
             (Some(EndpointPattern::Namespace(name)), Endpoint::Pod(_)) => {
                 vec![Target::Pods(name.as_str().into(), Selector::default())]
@@ -70,7 +89,7 @@ impl Party {
                 vec![Target::Block(block.trunc())]
             }
             // On Cilium, no address matches a node or the API server.
-            (Some(EndpointPattern::ApiServer), _) if index.is_for_cilium() => {
+            _ if is_api_server && index.is_for_cilium() => {
                 vec![Target::Extended(ExtendedTarget::ApiServer)]
             }
             (_, Endpoint::Node { .. }) if index.is_for_cilium() => {
@@ -111,13 +130,37 @@ pub(crate) fn selector_of(
     })
 }
 
-/// The workload of a pod, by its name if it has one.
-fn owner(workloads: &[(Workload, Vec<Endpoint>)], endpoint: &Endpoint) -> Option<Workload> {
-    let pod = endpoint.as_pod()?;
+/// The workloads that have this pod, or an equal one if it has no name.
+fn owners<'a>(
+    workloads: &'a [(Workload, Vec<Endpoint>)],
+    endpoint: &Endpoint,
+) -> impl Iterator<Item = &'a Workload> {
     let is_same = |other: &Endpoint| {
-        other.as_pod().is_some_and(|other| other.name == pod.name && other.labels == pod.labels)
+        endpoint.as_pod().zip(other.as_pod()).is_some_and(|(pod, other)| {
+            (&pod.namespace, &pod.name, &pod.labels)
+                == (&other.namespace, &other.name, &other.labels)
+        })
     };
-    let mut candidates =
-        workloads.iter().filter(|(workload, _)| workload.namespace == pod.namespace);
-    candidates.find(|(_, pods)| pods.iter().any(is_same)).map(|(workload, _)| workload.clone())
+    workloads.iter().filter(move |(_, pods)| pods.iter().any(is_same)).map(|(workload, _)| workload)
+}
+
+/// The endpoints of a pattern. Cilium's rules name nodes and the API server without their addresses.
+pub(super) fn resolve(
+    context: &QueryContext<'_>,
+    reach: &Reachability,
+    pattern: &EndpointPattern,
+) -> Result<Vec<Endpoint>, QueryError> {
+    let stand_in = match pattern {
+        EndpointPattern::ApiServer => Some(Endpoint::api_server()),
+        EndpointPattern::AnyNode => Some(Endpoint::Node {
+            name: "".into(),
+            labels: Labels::default(),
+            addresses: Vec::new(),
+        }),
+        _ => None,
+    };
+    match (context.resolve(pattern, reach), stand_in) {
+        (Err(_), Some(endpoint)) if context.index.is_for_cilium() => Ok(vec![endpoint]),
+        (found, _) => Ok(found?.endpoints),
+    }
 }
