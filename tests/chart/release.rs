@@ -66,6 +66,37 @@ fn takes_over_an_installation_by_kubectl() {
 }
 
 #[test]
+fn takes_over_from_kubewarden() {
+    let cluster = Cluster::start();
+    // Their chart, reduced to a definition that accepts their status.
+    let chart = cluster.plane.folder().join("theirs");
+    write(&chart.join("Chart.yaml"), "{apiVersion: v2, name: network-enforcer, version: 0.2.0}");
+    let mut definition = documents(&read("crds/workloadnetworkpolicies.yaml")).remove(0);
+    let open = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
+    definition["spec"]["versions"] = json!([{
+        "name": "v1alpha1", "served": true, "storage": true,
+        "schema": {"openAPIV3Schema": open}, "subresources": {"status": {}},
+    }]);
+    write(&chart.join("templates/crd.yaml"), &definition.to_string());
+    cluster.shell(&format!(
+        "helm install network-enforcer {} -n network-enforcer --create-namespace; kubectl create namespace shop",
+        chart.display()
+    ));
+    cluster.plane.admin().await_definitions().unwrap();
+    let mut policy = crate::shop::deny_all("WorkloadNetworkPolicy", "db");
+    policy["spec"]["mode"] = json!("protect");
+    cluster.apply(&policy);
+    let record = json!({"id": 1, "timestamp": "2026-09-01T10:00:00Z", "protocol": "TCP", "action": "protect"});
+    let status = json!({"status": {"violations": [record]}});
+    cluster.plane.admin().patch("shop", "wnp/db/status", &status).unwrap();
+
+    cluster.follow("Move from Kubewarden's Network Enforcer");
+    assert_current_definitions(&cluster);
+    assert_eq!(cluster.get("-n=shop wnp/db")["spec"], policy["spec"]);
+    cluster.kubectl(r#"-n=shop patch wnp/db --type=merge -p={"spec":{"mode":"monitor"}}"#);
+}
+
+#[test]
 fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
     let cluster = Cluster::start();
     // The first release had no chart: this is today's, with the earlier definitions and rights.

@@ -29,6 +29,7 @@ mod istio;
 mod kubeconfig;
 mod kubectl;
 mod kubectl_conventions;
+mod kubewarden;
 mod languages;
 mod lease;
 mod lifecycle;

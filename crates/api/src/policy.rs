@@ -6,6 +6,7 @@ use k8s_openapi::jiff::SignedDuration;
 use kube::CustomResource;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use crate::backend::{self, Backend, Mode};
 use crate::condition::{ConditionReason, ConditionType};
@@ -168,6 +169,17 @@ pub struct WorkloadNetworkPolicyStatus {
 }
 
 impl WorkloadNetworkPolicy {
+    /// Reads a policy without those fields and list entries of its status that cannot be read, such as
+    /// the violations of Kubewarden's controller. `None` if anything but the status cannot be read.
+    ///
+    /// This is slow, so callers try it after a parser has failed.
+    pub fn without_unreadable_status(document: &Value) -> Option<Self> {
+        let mut document = document.clone();
+        let status = document.as_object_mut()?.remove("status")?;
+        let policy = Self::deserialize(document).ok()?;
+        Some(Self { status: WorkloadNetworkPolicyStatus::readable_part(status), ..policy })
+    }
+
     /// Since when and why its enforcement is suspended, if it is.
     pub fn suspension(&self) -> Option<&str> {
         self.metadata.annotations.as_ref()?.get(SUSPENDED_ANNOTATION).map(String::as_str)
@@ -206,5 +218,20 @@ impl WorkloadNetworkPolicyStatus {
     pub fn listed_violations(&self) -> impl Iterator<Item = &Violation> + Clone {
         let acknowledged = self.acknowledged_violations.iter().map(|entry| &entry.violation);
         self.violations.iter().chain(acknowledged)
+    }
+
+    fn readable_part(mut status: Value) -> Option<Self> {
+        let is_readable = |field: Value| Self::deserialize(field).is_ok();
+        status.as_object_mut()?.retain(|name, value| {
+            if let Value::Array(entries) = value {
+                entries.retain(|entry| is_readable(json!({name: [entry]})));
+            }
+            is_readable(json!({name: value}))
+        });
+        let mut status = Self::deserialize(status).ok()?;
+        let listed = i64::try_from(status.violations.len()).ok()?;
+        status.active_violation_count =
+            listed.saturating_add(status.violations_truncated.unwrap_or_default());
+        Some(status)
     }
 }

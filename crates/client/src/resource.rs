@@ -34,8 +34,11 @@ pub(crate) async fn list(
     for kind in KINDS {
         let add = |page: &Page<'_>| {
             for item in &page.items {
-                match parse(kind, item.get()) {
-                    Ok(stored) => listing.objects.push(stored),
+                match parse_with_warning(kind, item.get()) {
+                    Ok((stored, warning)) => {
+                        listing.objects.push(stored);
+                        listing.diagnostics.extend(warning);
+                    }
                     Err(diagnostic) => listing.diagnostics.push(*diagnostic),
                 }
             }
@@ -71,6 +74,14 @@ pub(crate) fn send(
 
 /// Parses an object, and applies the decisions that the agent has not moved to its status yet.
 pub(crate) fn parse(kind: ResourceKind, text: &str) -> Result<Stored, Box<Diagnostic>> {
+    parse_with_warning(kind, text).map(|(stored, _)| stored)
+}
+
+/// The warning is about a policy whose status was read only in part.
+fn parse_with_warning(
+    kind: ResourceKind,
+    text: &str,
+) -> Result<(Stored, Option<Diagnostic>), Box<Diagnostic>> {
     let object = match kind {
         ResourceKind::Proposal => {
             serde_json::from_str::<WorkloadNetworkPolicyProposal>(text).map(Resource::from)
@@ -79,9 +90,28 @@ pub(crate) fn parse(kind: ResourceKind, text: &str) -> Result<Stored, Box<Diagno
             serde_json::from_str::<WorkloadNetworkPolicy>(text).map(Resource::from)
         }
     };
-    let object = with_decisions(object.map_err(|error| unreadable(kind, text, &error))?);
+    let (object, warning) = match object {
+        Ok(object) => (object, None),
+        Err(error) => {
+            let diagnostic = unreadable(kind, text, &error);
+            let document = serde_json::from_str(text).ok().filter(|_| kind == ResourceKind::Policy);
+            let Some(policy) =
+                document.as_ref().and_then(WorkloadNetworkPolicy::without_unreadable_status)
+            else {
+                return Err(Box::new(diagnostic));
+            };
+            let cause = format!("a part of its status is ignored: {error}");
+            let next_step = "run the agent of this version, which rewrites it".to_owned();
+            (
+                policy.into(),
+                Some(Diagnostic { severity: Severity::Warning, cause, next_step, ..diagnostic }),
+            )
+        }
+    };
+    let object = with_decisions(object);
     let version = Version::new(object.metadata().resource_version.clone().unwrap_or_default());
-    Ok(Stored { location: object.key().to_string(), object, version, unknown_fields: Vec::new() })
+    let location = object.key().to_string();
+    Ok((Stored { location, object, version, unknown_fields: Vec::new() }, warning))
 }
 
 pub(crate) fn with_decisions(mut object: Resource) -> Resource {

@@ -6,6 +6,7 @@ use k8s_openapi::api::core::v1::{Endpoints, Namespace, Node, Pod, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use serde::Deserialize as _;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
@@ -194,7 +195,12 @@ pub fn parse_object(kind: &str, mut document: Value) -> Result<Object, String> {
         "Namespace" => Object::Namespace(from_value(document)?),
         "NetworkPolicy" => Object::NetworkPolicy(from_value(document)?),
         "WorkloadNetworkPolicyProposal" => Object::Proposal(from_value(document)?),
-        "WorkloadNetworkPolicy" => Object::Policy(from_value(document)?),
+        "WorkloadNetworkPolicy" => {
+            Object::Policy(WorkloadNetworkPolicy::deserialize(&document).or_else(|error| {
+                WorkloadNetworkPolicy::without_unreadable_status(&document)
+                    .ok_or_else(|| error.to_string())
+            })?)
+        }
         _ => Object::Other(document),
     })
 }

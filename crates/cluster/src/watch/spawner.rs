@@ -4,6 +4,7 @@ use std::fmt::Debug;
 
 use kube::core::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::{Api, Client, Resource};
+use netenf_api::WorkloadNetworkPolicy;
 use netenf_objects::Object;
 use netenf_objects::object::{self, PolicyDocument};
 use serde::de::DeserializeOwned;
@@ -80,9 +81,17 @@ impl Spawner {
         self.spawn(kind, apis, move |mut object| {
             trim::keep_own_managed_fields(&mut object);
             let document = json!(object);
-            K::deserialize(&document)
-                .map(trim)
-                .map_err(|error| ParseError { message: error.to_string(), document })
+            K::deserialize(&document).map(trim).or_else(|error| {
+                if kind == Kind::Policy
+                    && let Some(policy) =
+                        WorkloadNetworkPolicy::without_unreadable_status(&document)
+                {
+                    let (namespace, name) = (&object.metadata.namespace, &object.metadata.name);
+                    tracing::warn!(namespace, name, %error, "ignoring a part of a policy's status");
+                    return Ok(trim::policy(policy));
+                }
+                Err(ParseError { message: error.to_string(), document })
+            })
         });
     }
 

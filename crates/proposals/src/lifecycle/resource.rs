@@ -396,9 +396,11 @@ impl<'de> Deserialize<'de> for Resource {
             Some(ResourceKind::Proposal) => {
                 serde_json::from_value(value).map(|proposal| Self::Proposal(Arc::new(proposal)))
             }
-            Some(ResourceKind::Policy) => {
-                serde_json::from_value(value).map(|policy| Self::Policy(Arc::new(policy)))
-            }
+            Some(ResourceKind::Policy) => WorkloadNetworkPolicy::deserialize(&value)
+                .or_else(|error| {
+                    WorkloadNetworkPolicy::without_unreadable_status(&value).ok_or(error)
+                })
+                .map(Self::from),
             None => {
                 return Err(Error::custom(format!(
                     "{kind:?} is neither a WorkloadNetworkPolicyProposal nor a WorkloadNetworkPolicy"

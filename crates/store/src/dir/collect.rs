@@ -155,10 +155,22 @@ impl Collection {
         Ok(position)
     }
 
-    /// Returns an error if writing the object at `position` would remove unknown fields.
-    pub(super) fn check_fields(&self, position: Position) -> Result<(), StoreError> {
+    /// Returns an error if writing `new` at `position` would remove unknown fields. Those of the
+    /// status do not stop a change of mode.
+    pub(super) fn check_fields(
+        &self,
+        position: Position,
+        new: &Resource,
+    ) -> Result<(), StoreError> {
         match &self.sources[position.source].documents[position.document].content {
-            Content::Ours { unknown, .. } if !unknown.is_empty() => {
+            Content::Ours { object, unknown } if !unknown.is_empty() => {
+                let changes_mode =
+                    (object.mode(), object.suspension()) != (new.mode(), new.suspension());
+                if changes_mode
+                    && unknown.iter().all(|path| path.split('.').next() == Some("status"))
+                {
+                    return Ok(());
+                }
                 let location = self.location(position);
                 Err(StoreError::UnknownFields { location, fields: unknown.clone() })
             }

@@ -135,7 +135,7 @@ fn content(body: &str, before: usize, line: usize) -> Result<Content, Problem> {
         Some(ResourceKind::Proposal) => {
             Resource::from(read::<WorkloadNetworkPolicyProposal>(&padded, line)?)
         }
-        Some(ResourceKind::Policy) => Resource::from(read::<WorkloadNetworkPolicy>(&padded, line)?),
+        Some(ResourceKind::Policy) => Resource::from(read_policy(&padded, line)?),
         None => {
             let next_step = "use WorkloadNetworkPolicyProposal or WorkloadNetworkPolicy";
             return Err(problem(line, format!("{GROUP} has no kind {kind:?}"), next_step.into()));
@@ -144,6 +144,14 @@ fn content(body: &str, before: usize, line: usize) -> Result<Content, Problem> {
     check_names(&object, line)?;
     let unknown = unknown_fields(&read(&padded, line)?, &object);
     Ok(Content::Ours { object, unknown })
+}
+
+/// What cannot be read of the status is left out, and so is reported among the unknown fields.
+fn read_policy(text: &str, line: usize) -> Result<WorkloadNetworkPolicy, Problem> {
+    read(text, line).or_else(|problem| {
+        let document = read(text, line).ok();
+        document.as_ref().and_then(WorkloadNetworkPolicy::without_unreadable_status).ok_or(problem)
+    })
 }
 
 /// Adds blank lines in front, so that the parser reports the line numbers of the file.

@@ -78,7 +78,7 @@ impl Planner<'_> {
             Change::Create(object) => self.create(&object.key(), object),
             Change::Replace { object, expected } => {
                 let position = self.collection.locate_version(&object.key(), expected)?;
-                self.collection.check_fields(position)?;
+                self.collection.check_fields(position, object)?;
                 self.edit(position, Edit::Replace(Box::new(object.clone())))
             }
             Change::Convert { object, expected } => {

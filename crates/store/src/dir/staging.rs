@@ -94,7 +94,7 @@ impl Staging<'_> {
         let key = object.key();
         self.start_change(&key)?;
         let position = self.collection.locate_version(&key, &expected)?;
-        self.collection.check_fields(position)?;
+        self.collection.check_fields(position, &object)?;
         let source = &self.collection.sources[position.source];
         if source.documents.len() > 1 || self.collection.leftover(&key).is_some() {
             self.deferred.push(Change::Replace { object, expected });
