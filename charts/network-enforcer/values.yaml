@@ -131,11 +131,21 @@ istio:
 # Observes the connections of each node; for the provider node, or with sockets. It has the controller's image.
 nodeAgent:
   # Beside another provider: list the lasting connections of pods, which that provider misses. The pod then
-  # has the node's PID namespace, no capability, the user 64217 instead of root, and certificates from Helm.
+  # has the node's PID namespace, no capability, and the user 64217 instead of root.
   sockets: false
+  socketsTls:
+    # generated: certificates that Helm creates; `helm template` and Argo CD create new ones each time.
+    # issuer: certificates from cert-manager's CSI driver, signed by a CA that the chart creates.
+    # existingSecret: certificates from controllerSecret and nodeAgent.certificateSecret.
+    mode: generated
+    # A Secret with ca.crt, tls.crt and tls.key for <fullname>-node-reports.<namespace>.svc.<kubernetesClusterDomain>.
+    controllerSecret: ""
   # Enforce NetworkPolicies and cluster-wide policies, also those that exist already. Only for a
   # cluster whose network plugin does not; see docs/guides/enforce-on-nodes.md.
   enforce: false
+  # With enforce: create the ResourceQuota that GKE requires for the agents' priority class. Helm and Flux
+  # recognize GKE by its version without this; Argo CD hides that part of the version.
+  priorityQuota: false
   # With enforce: whether new connections pass while the agent of a node does not run.
   failOpen: true
   # With enforce: the address on each node that serves metrics over HTTP; "0" turns them off.

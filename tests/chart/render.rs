@@ -7,7 +7,7 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use crate::helm::{self, CHART};
-use crate::{documents, items, read, run, text, write};
+use crate::{documents, items, named, read, run, text, write};
 
 fn find<'a>(objects: &'a [Value], kind: &str, suffix: &str) -> Option<&'a Value> {
     objects.iter().find(|it| it["kind"] == kind && text(&it["metadata"]["name"]).ends_with(suffix))
@@ -95,6 +95,14 @@ fn sockets_are_listed_without_privileges_and_apart_from_the_provider(
 #[case::generated_for_cilium("@name=cilium @tls.mode=generated", "only for the providers")]
 #[case::enforce_beside_cilium("@name=cilium nodeAgent.enforce=true", "needs the node agents")]
 #[case::no_node_secret("@name=node @tls.existingSecret.name=a", "nodeAgent.certificateSecret")]
+#[case::no_sockets_secrets(
+    "nodeAgent.sockets=true nodeAgent.socketsTls.mode=existingSecret",
+    "controllerSecret and"
+)]
+#[case::unused_sockets_secret(
+    "nodeAgent.sockets=true nodeAgent.socketsTls.controllerSecret=a",
+    "is not used"
+)]
 #[case::no_shipper("fluentBit.enabled=false", "logShippersFrom")]
 #[case::no_collector("telemetry.collectorStrategy=external", "endpoint is empty")]
 #[case::unused_authority(
@@ -246,11 +254,75 @@ fn the_rules_for_labels_reach_the_agent() {
 }
 
 #[rstest]
-#[case("1.33.5-gke.1080000", true)]
-#[case("1.33.5", false)]
-fn only_gke_gets_a_quota_for_the_enforcer(#[case] version: &str, #[case] has_quota: bool) {
+#[case("1.33.5-gke.1080000", "", true)]
+#[case("1.33.5", "", false)]
+#[case("1.33.5", "nodeAgent.priorityQuota=true", true)]
+fn only_gke_gets_a_quota_for_the_enforcer(
+    #[case] version: &str,
+    #[case] more: &str,
+    #[case] has_quota: bool,
+) {
     let arguments = ["template", "network-enforcer", CHART, "--kube-version", version];
-    let values = "crds.enabled=false controller.provider.name=node nodeAgent.enforce=true";
+    let values =
+        &format!("crds.enabled=false controller.provider.name=node nodeAgent.enforce=true {more}");
     let objects = documents(&run(&mut helm::command(&arguments, values)).unwrap());
     assert_eq!(find(&objects, "ResourceQuota", "node-agent").is_some(), has_quota);
+}
+
+/// `@` stands for `controller.provider.`.
+#[rstest]
+#[case::istio("enabled=true metrics.serviceMonitor.enabled=true metrics.dashboard.enabled=true")]
+#[case::cilium("@name=cilium nodeAgent.sockets=true nodeAgent.socketsTls.mode=issuer")]
+#[case::calico(
+    "@name=calico nodeAgent.sockets=true nodeAgent.socketsTls.mode=existingSecret \
+     nodeAgent.socketsTls.controllerSecret=a nodeAgent.certificateSecret=b"
+)]
+#[case::node("@name=node @tls.mode=issuer nodeAgent.enforce=true")]
+#[case::node_with_secrets("@name=node @tls.existingSecret.name=a nodeAgent.certificateSecret=b")]
+#[case::logs(
+    "@name=logs @logFormat=aws @tls.mode=issuer networkPolicy.logShippersFrom[0].ipBlock.cidr=10.0.0.0/8"
+)]
+fn the_values_for_argo_cd_render_the_same_twice(#[case] values: &str) {
+    let values = values.replace('@', "controller.provider.");
+    let [first, second] = [(); 2].map(|()| helm::template(&values).unwrap());
+    assert!(first == second);
+}
+
+#[rstest]
+#[case::issuer("issuer", "/csi/volumeAttributes/csi.cert-manager.io~1fs-group", ["65532", "64217"])]
+#[case::secrets(
+    "existingSecret nodeAgent.socketsTls.controllerSecret=a nodeAgent.certificateSecret=b",
+    "/secret/secretName",
+    ["a", "b"]
+)]
+fn both_ends_of_socket_reports_get_their_certificates(
+    #[case] mode: &str,
+    #[case] pointer: &str,
+    #[case] expected: [&str; 2],
+) {
+    let objects = helm::objects(&format!(
+        "controller.provider.name=cilium telemetry.collectorStrategy=none nodeAgent.sockets=true \
+         nodeAgent.socketsTls.mode={mode}"
+    ));
+    let ends =
+        [("Deployment", "controller-manager", "sockets-tls"), ("DaemonSet", "node-agent", "tls")];
+    let found = ends.map(|(kind, name, volume)| {
+        let pod = &find(&objects, kind, name).unwrap()["spec"]["template"]["spec"];
+        text(named(&pod["volumes"], &json!(volume)).pointer(pointer).unwrap())
+    });
+    assert_eq!(found, expected);
+    assert_eq!(find(&objects, "Issuer", "ca").is_some(), mode == "issuer");
+}
+
+#[rstest]
+#[case::istio("")]
+#[case::node("controller.provider.name=node nodeAgent.enforce=true")]
+#[case::cilium("controller.provider.name=cilium nodeAgent.sockets=true")]
+fn the_audit_has_no_medium_or_high_finding_without_a_reason(#[case] values: &str) {
+    let manifests = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
+    write(manifests.path(), &helm::template(&format!("crds.enabled=false {values}")).unwrap());
+    let mut audit = Command::new(workspace_program("kubectl-netenf"));
+    audit.env_clear().args(["audit", "-A", "--fail-on=medium", "-f"]).arg(manifests.path());
+    let output = audit.output().unwrap();
+    assert!(output.status.success(), "{output:?}");
 }

@@ -8,6 +8,8 @@
 {{- $isCalico := eq $name "calico" }}
 {{- $isNode := eq $name "node" }}
 {{- $hasCollector := eq .Values.telemetry.collectorStrategy "default" }}
+{{- $socketsMode := and .Values.nodeAgent.sockets (not $isNode) ((.Values.nodeAgent.socketsTls).mode | default "generated") }}
+{{- $socketsNeedIssuer := eq (toString $socketsMode) "issuer" }}
 {{- $mode := $provider.tls.mode }}
 {{- if eq $mode "auto" }}
   {{- $mode = get (dict "istio" "issuer" "calico" "existingSecret" "cilium" "insecure" "node" "generated" "logs" "generated") $name }}
@@ -31,14 +33,14 @@ receiver:
   service: {{ $receivesLogs | ternary (print $name "-otlp") "node-reports" }}
   port: {{ $provider.endpoint | default ($receivesLogs | ternary 4317 9444) | int }}
 {{- end }}
-{{- if and .Values.nodeAgent.sockets (not $isNode) }}
+{{- if $socketsMode }}
 # The same for the node agents that list sockets beside the provider.
-sockets: {name: reports, service: node-reports, port: 9444}
+sockets: {name: reports, service: node-reports, port: 9444, tlsMode: {{ $socketsMode }}}
 {{- end }}
 hasFluentBit: {{ and $isIstio .Values.fluentBit.enabled }}
 hasCollector: {{ $hasCollector }}
-hasAuthority: {{ or $hasCollector (and (eq $mode "issuer") (not $provider.tls.issuerRef.name)) }}
-needsCertManager: {{ or $hasCollector (eq $mode "issuer") }}
+hasAuthority: {{ or $hasCollector $socketsNeedIssuer (and (eq $mode "issuer") (not $provider.tls.issuerRef.name)) }}
+needsCertManager: {{ or $hasCollector $socketsNeedIssuer (eq $mode "issuer") }}
 tlsMode: {{ $mode | quote }}
 tlsFolder: {{ $isCalico | ternary "/etc/goldmane/certs" "/etc/network-enforcer/provider" }}
 secretName: {{ $secret.name | default ($isCalico | ternary "net-enf-goldmane-client-certs" "") | quote }}

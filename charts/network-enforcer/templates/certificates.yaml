@@ -4,8 +4,8 @@
   {{- $client := get (dict "istio" "istio-fluent-bit" "logs" "log-shipper" "node" "node-agent") $settings.provider }}
   {{- $pairs = append $pairs (dict "server" $settings.receiver.service "client" $client "host" .Values.controller.provider.tls.serverName) }}
 {{- end }}
-{{- with $settings.sockets }}
-  {{- $pairs = append $pairs (dict "server" .service "client" "node-agent") }}
+{{- if eq (toString ($settings.sockets).tlsMode) "generated" }}
+  {{- $pairs = append $pairs (dict "server" $settings.sockets.service "client" "node-agent") }}
 {{- end }}
 {{- range $pairs }}
 {{- $server := list $ .server }}

@@ -3,10 +3,13 @@
 {{- $controller := list . "controller-manager" }}
 {{- $collector := list . "otel-collector" }}
 {{- $fluentBit := list . "istio-fluent-bit" }}
-# Egress stays open: no NetworkPolicy selects the API server with all network plugins.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 {{ include "netenf.metadata" $controller }}
+  annotations:
+    {{- range list "allows-everything" "metadata" }}
+    networkenforcer.kubewarden.io/accept-{{ . }}: egress is open, because no NetworkPolicy selects the API server with all network plugins
+    {{- end }}
 spec:
   podSelector:
     matchLabels: {{- include "netenf.selector" $controller | nindent 6 }}

@@ -62,6 +62,14 @@
 {{- if and $settings.sockets (eq (toString $provider.endpoint) "9444") }}
   {{- fail "nodeAgent.sockets uses the port 9444: set another controller.provider.endpoint" }}
 {{- end }}
+{{- with $settings.sockets }}
+  {{- $server := ($.Values.nodeAgent.socketsTls).controllerSecret }}
+  {{- if and (eq .tlsMode "existingSecret") (not (and $server $.Values.nodeAgent.certificateSecret)) }}
+    {{- fail "nodeAgent.socketsTls.mode is existingSecret: set nodeAgent.socketsTls.controllerSecret and nodeAgent.certificateSecret" }}
+  {{- else if and (ne .tlsMode "existingSecret") $server }}
+    {{- fail (printf "nodeAgent.socketsTls.controllerSecret is not used in the mode %s: remove it, or set the mode existingSecret" .tlsMode) }}
+  {{- end }}
+{{- end }}
 {{- if and .Values.nodeAgent.enforce (not $settings.isNode) }}
   {{- fail "nodeAgent.enforce needs the node agents: set controller.provider.name to node, or nodeAgent.enforce to false" }}
 {{- end }}
@@ -92,5 +100,5 @@
 {{- end }}
 
 {{- if and $settings.needsCertManager (include "netenf.lacksCertManager" .) }}
-  {{- fail "cert-manager is missing: install it and its CSI driver, or use a telemetry.collectorStrategy other than default and a controller.provider.tls.mode other than issuer" }}
+  {{- fail "cert-manager is missing: install it and its CSI driver, or use a telemetry.collectorStrategy other than default and TLS modes other than issuer" }}
 {{- end }}

@@ -132,7 +132,11 @@ provider-tls:
 {{- with $settings.sockets }}
 sockets-tls:
   mountPath: /etc/network-enforcer/sockets
-  secret: {secretName: {{ include "netenf.name" (list $ .service) | quote }}}
+  {{- if eq .tlsMode "issuer" }}
+  {{- include "netenf.certificateVolume" (dict "component" (list $ .service) "values" $.Values.controller "usage" "server auth") | nindent 2 }}
+  {{- else }}
+  secret: {secretName: {{ ($.Values.nodeAgent.socketsTls).controllerSecret | default (include "netenf.name" (list $ .service)) | quote }}}
+  {{- end }}
 {{- end }}
 {{- with $collector.otelCollectorCertificateSecret }}
 collector-ca:

@@ -6,11 +6,16 @@
 {{- if $settings.sockets }}
   {{- /* The values for TLS are those of the provider. */}}
   {{- $tls = dict }}
-  {{- $settings = dict "sockets" true "receiver" $settings.sockets "tlsMode" "generated" "tlsFolder" "/etc/network-enforcer/sockets" }}
-  {{- $values = omit $values "dnsNames" "certificateSecret" }}
+  {{- $settings = dict "sockets" true "receiver" $settings.sockets "tlsMode" $settings.sockets.tlsMode "tlsFolder" "/etc/network-enforcer/sockets" }}
+  {{- $values = omit $values "dnsNames" }}
+  {{- if ne $settings.tlsMode "existingSecret" }}{{ $values = omit $values "certificateSecret" }}{{ end }}
   {{- $_ := unset (dig "containerSecurityContext" "capabilities" dict $values) "add" }}
   {{- /* A process can inspect those of the same user, so this is one that images do not use. */}}
   {{- $values = merge $values (dict "podSecurityContext" (dict "runAsUser" 64217 "runAsGroup" 64217 "runAsNonRoot" true)) }}
+  {{- if eq $settings.tlsMode "issuer" }}
+    {{- /* Only root and this group may read the files of the CSI driver. */}}
+    {{- $values = merge $values (dict "podSecurityContext" (dict "fsGroup" 64217)) }}
+  {{- end }}
 {{- end }}
 {{- if $values.enforce }}
   {{- /* New connections wait for this pod, so others must not take its place. */}}
@@ -32,7 +37,7 @@ apiVersion: v1
 kind: ServiceAccount
 {{ include "netenf.metadata" $agent }}
 automountServiceAccountToken: {{ $values.enforce | default false }}
-{{- if and (contains "-gke" .Capabilities.KubeVersion.Version) (hasPrefix "system-" ($values.priorityClassName | default "")) }}
+{{- if and (or $values.priorityQuota (contains "-gke" .Capabilities.KubeVersion.Version)) (hasPrefix "system-" ($values.priorityClassName | default "")) }}
 ---
 # Outside kube-system, GKE admits pods of this class only within a quota.
 apiVersion: v1
