@@ -138,6 +138,7 @@ fetch_peers() {
   if has cluster e2e oldest; then peers+=(helm hubble otelcol); fi
   if has e2e oldest; then peers+=(node addons agnhost servers); fi
   if has cluster oldest; then peers+=(promtool); fi
+  if has cluster; then peers+=(flux-apply); fi
   if has e2e; then peers+=(network-policy-api shop); fi
   if has kernel; then peers+=(addons); fi
   if has interop; then peers+=(kubectl otelcol knp-oracle cilium-oracle kube-validate); fi

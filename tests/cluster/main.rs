@@ -53,6 +53,7 @@ mod saved_counts;
 mod scale;
 mod stale;
 mod store;
+mod sync;
 mod telemetry;
 mod violations;
 mod watch;

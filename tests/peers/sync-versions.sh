@@ -3,7 +3,7 @@
 # compiles it once for all of them. Run this after you change one of these modules.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
-modules=(addons agnhost cilium-oracle etcd hubble knp-oracle kube-validate otelcol)
+modules=(addons agnhost cilium-oracle etcd flux-apply hubble knp-oracle kube-validate otelcol)
 
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT

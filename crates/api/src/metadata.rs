@@ -1,5 +1,7 @@
 //! Labels, annotations and the field manager that netenf uses on Kubernetes objects.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ManagedFieldsEntry, ObjectMeta};
+
 /// Label on a proposal: promotes it to a policy in this mode.
 pub const PROMOTE_LABEL: &str = "networkenforcer.kubewarden.io/promote";
 
@@ -88,6 +90,27 @@ pub const LEARNED_UNTIL_ANNOTATION: &str = "networkenforcer.kubewarden.io/learne
 
 /// The agent's field manager for server-side apply.
 pub const FIELD_MANAGER: &str = "netenf-agent";
+
+/// The field managers of Argo CD.
+pub const ARGO_CD_MANAGERS: [&str; 2] = ["argocd-controller", "argocd-application-controller"];
+
+/// The field managers of Flux.
+pub const FLUX_MANAGERS: [&str; 2] = ["kustomize-controller", "helm-controller"];
+
+/// Removes the managed fields, except those of `own`. Of Argo CD and Flux only the names stay, which show
+/// that the object comes from Git.
+pub fn trim_managed_fields(metadata: &mut ObjectMeta, own: Option<&str>) {
+    let Some(entries) = &mut metadata.managed_fields else { return };
+    entries.retain_mut(|entry| {
+        let manager = entry.manager.as_deref().unwrap_or_default();
+        if !ARGO_CD_MANAGERS.contains(&manager) && !FLUX_MANAGERS.contains(&manager) {
+            return Some(manager) == own;
+        }
+        *entry =
+            ManagedFieldsEntry { manager: entry.manager.take(), ..ManagedFieldsEntry::default() };
+        true
+    });
+}
 
 /// The annotation that acknowledges the violation `id`.
 pub fn acknowledge_annotation(id: &str) -> String {

@@ -2,6 +2,7 @@
 
 use kube::api::GetParams;
 use kube::core::ObjectMeta;
+use netenf_api::metadata::trim_managed_fields;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_proposals::lifecycle::Decisions;
 use netenf_store::{
@@ -115,7 +116,9 @@ fn parse_with_warning(
 }
 
 pub(crate) fn with_decisions(mut object: Resource) -> Resource {
-    object.metadata_mut().managed_fields = None;
+    let metadata = object.metadata_mut();
+    trim_managed_fields(metadata, None);
+    metadata.managed_fields.take_if(|entries| entries.is_empty());
     if let Some(Ok(decisions)) = Decisions::take(&mut object) {
         decisions.apply(&mut object);
     }

@@ -5,7 +5,9 @@ use std::time::Duration;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
 use kube::core::Request;
 use netenf_api::GROUP;
-use netenf_api::metadata::DECISIONS_ANNOTATION;
+use netenf_api::metadata::{
+    DECISIONS_ANNOTATION, REVERT_AFTER_ANNOTATION, REVERT_RULES_ANNOTATION, SUSPENDED_ANNOTATION,
+};
 use netenf_proposals::lifecycle::Decisions;
 use netenf_store::{Resource, ResourceKey, StoreError, Version};
 use serde::Deserialize as _;
@@ -19,8 +21,9 @@ use crate::resource::{self, send};
 /// The name under which the API server records the fields that users write.
 const FIELD_MANAGER: &str = "kubectl-netenf";
 
-/// The same for a suspension. Flux removes the fields of managers whose names begin with `kubectl`.
-const SUSPENSION_MANAGER: &str = "netenf-suspend";
+/// The same for a suspension or a time limit, which must outlast a sync. Flux removes the fields of
+/// managers whose names begin with `kubectl`.
+const LASTING_MANAGER: &str = "netenf-suspend";
 
 /// How often a write is tried while the agent keeps writing counts.
 const ATTEMPTS: usize = 10;
@@ -76,8 +79,9 @@ impl Writer<'_> {
             self.mark_decisions(&current, &mut document);
             let body = document.to_string().into_bytes();
             let mut parameters = self.parameters();
-            if before.suspension() != after.suspension() {
-                parameters.field_manager = Some(SUSPENSION_MANAGER.to_owned());
+            let lasting = [SUSPENDED_ANNOTATION, REVERT_AFTER_ANNOTATION, REVERT_RULES_ANNOTATION];
+            if lasting.iter().any(|name| before.annotation(name) != after.annotation(name)) {
+                parameters.field_manager = Some(LASTING_MANAGER.to_owned());
             }
             let request = requests(&key).replace(&key.name, &parameters, body);
             match send(self.connection, &format!("change the {key}"), request) {

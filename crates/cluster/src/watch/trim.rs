@@ -15,6 +15,7 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::Resource;
 use kube::core::PartialObjectMeta;
+use netenf_api::metadata::trim_managed_fields;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_objects::Object;
 use netenf_objects::enforcer::{detection_fields, is_ztunnel_folder};
@@ -180,11 +181,9 @@ fn writable<K: Resource>(mut object: K) -> K {
     object
 }
 
-/// Removes all managed fields except those of the agent.
+/// Removes all managed fields except those of the agent, and the names of Argo CD and Flux.
 pub(super) fn keep_own_managed_fields<K: Resource>(object: &mut K) {
-    if let Some(entries) = &mut object.meta_mut().managed_fields {
-        entries.retain(|entry| entry.manager.as_deref() == Some(FIELD_MANAGER));
-    }
+    trim_managed_fields(object.meta_mut(), Some(FIELD_MANAGER));
 }
 
 /// Removes the managed fields and the annotation of `kubectl apply`.

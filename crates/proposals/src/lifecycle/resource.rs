@@ -383,6 +383,12 @@ impl Resource {
 
 impl Serialize for Resource {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        // What is kept of the managed fields is no valid input for an API server.
+        if self.metadata().managed_fields.is_some() {
+            let mut plain = self.clone();
+            plain.metadata_mut().managed_fields = None;
+            return plain.serialize(serializer);
+        }
         either!(self, object => object.serialize(serializer))
     }
 }
