@@ -368,6 +368,22 @@ fn the_printed_rule_for_calico_and_istio_works(#[case] kind: &str, #[case] spec:
 }
 
 #[test]
+fn the_printed_rule_for_a_client_that_bypasses_its_proxy_has_no_principal() {
+    let environment = shop();
+    let mesh = "---\n{apiVersion: v1, kind: Namespace, metadata: {name: shop, labels: {istio-injection: enabled}}}\n";
+    let template = "template: {metadata: {labels: {app: web}";
+    let annotated = format!(
+        "{template}, annotations: {{traffic.sidecar.istio.io/excludeOutboundPorts: '80,8080'}}"
+    );
+    environment
+        .write("state.yaml", environment.read("state.yaml").replace(template, &annotated) + mesh);
+    environment
+        .write("own.yaml", policy("AuthorizationPolicy", "  selector: {matchLabels: {app: api}}"));
+    let run = refuse(&environment, WEB_TO_API, "own.yaml");
+    assert!(run.stdout.contains("8080") && !run.stdout.contains("principals"), "{run}");
+}
+
+#[test]
 fn the_end_of_another_owner_is_printed_as_a_policy_that_works() {
     let environment = shop();
     let theirs = DENY_ALL.replace("shop", "monitoring");

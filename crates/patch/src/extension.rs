@@ -1,12 +1,10 @@
 //! Finds the smallest addition to a policy: a port to a rule, a peer to a rule, or a rule.
 
 use netenf_analysis::query::MissingRule;
+use netenf_proposals::backend::MAX_PORTS_PER_RULE;
 use serde_json::{Value, json};
 
 use crate::rule::{Kind, leave_out_namespace, without_source};
-
-/// The most ports that Cilium accepts in one list.
-const MAX_PORTS: usize = 40;
 
 /// Items for a list.
 pub(crate) struct Addition {
@@ -39,7 +37,7 @@ pub(crate) fn additions(kind: Kind, spec: &Value, rule: &MissingRule) -> Vec<Add
         if known.peers_field != new.peers_field {
             continue;
         }
-        let has_room = known.ports.len() + new.ports.len() <= MAX_PORTS;
+        let has_room = known.ports.len() + new.ports.len() <= MAX_PORTS_PER_RULE;
         if has_room && known.normal_peers() == new.normal_peers() {
             let list = format!("/{list}/{position}/{ports_path}");
             additions.insert(0, Addition { list, items: new.ports.to_vec() });

@@ -56,9 +56,12 @@ impl Patch {
 
     /// Changes no file, and has each of `rules` as a whole policy, with the `reason` for that.
     pub fn only_manual(files: &impl Files, rules: &[MissingRule], reason: &str) -> Self {
+        let adds_labels = files.adds_labels();
         let manual = rules.iter().map(|rule| match first_kind(rule) {
             Some(kind) => {
-                whole_policy(rule, kind, &Self::default().unused_name(files, rule), reason)
+                let written = if adds_labels { with_expressions(rule) } else { rule.clone() };
+                let name = Self::default().unused_name(files, rule);
+                ManualRule { rule: rule.clone(), ..whole_policy(&written, kind, &name, reason) }
             }
             None => for_other_kind(files, rule),
         });

@@ -3,12 +3,9 @@
 use netenf_analysis::query::MissingRule;
 use netenf_objects::{Language, NAMESPACE_NAME};
 use netenf_policy::{Direction, Operator, PolicyObject, Requirement};
-use netenf_proposals::backend::{self, Target, TargetRule};
+use netenf_proposals::backend::{self, CILIUM_NAMESPACE, Target, TargetRule};
 use netenf_proposals::render;
 use serde_json::{Value, json};
-
-/// The label by which Cilium's selectors name a namespace.
-pub(crate) const CILIUM_NAMESPACE: &str = "k8s:io.kubernetes.pod.namespace";
 
 /// A kind of policy whose files can be changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -32,11 +32,11 @@ mod target;
 mod writer;
 
 pub use body::{Body, BodyMut};
-pub use cilium::dns_proxy_spec;
+pub use cilium::{NAMESPACE as CILIUM_NAMESPACE, dns_proxy_spec};
 pub use findings::{Findings, InvalidField};
 pub use network_policy::target_peers;
 pub use replacement::removes_rules;
-pub use rule::port;
+pub use rule::{MAX_PORTS_PER_RULE, port};
 pub use target::{Target, TargetRule};
 pub use writer::{api_version_and_kind, default_deny_spec, policy_spec};
 

@@ -160,7 +160,8 @@ impl Finder<'_> {
         let rule = self.rule(place, subject, &end.subjects, transport);
         if end.layer == Layer::Mesh {
             let pod = client.endpoints[0].as_pod();
-            let pod = pod.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside));
+            let pod =
+                pod.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside) && !end.is_unproxied);
             return self
                 .add(MissingRule { identity: pod.and_then(|pod| pod.identity.clone()), ..rule });
         }

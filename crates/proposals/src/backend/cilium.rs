@@ -17,7 +17,7 @@ use super::target::{Target, TargetRule};
 use crate::convert;
 
 /// The label that Cilium gives every pod.
-const NAMESPACE: &str = "k8s:io.kubernetes.pod.namespace";
+pub const NAMESPACE: &str = "k8s:io.kubernetes.pod.namespace";
 /// The label with the name of a pod's cluster.
 const CLUSTER: &str = "k8s:io.cilium.k8s.policy.cluster";
 /// The prefix under which a pod has the labels of its namespace.

@@ -10,7 +10,7 @@ use netenf_api::{Direction, Protocol};
 use super::order::{peer_order, port_order};
 
 /// The most ports in one rule; Cilium refuses more.
-pub(crate) const MAX_PORTS_PER_RULE: usize = 40;
+pub const MAX_PORTS_PER_RULE: usize = 40;
 
 /// A rule for ingress or egress.
 #[derive(Debug, Clone, PartialEq)]

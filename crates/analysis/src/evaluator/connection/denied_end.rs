@@ -5,7 +5,7 @@ use netenf_policy::{DecisionReason, Direction, Endpoint, Layer};
 
 use super::unknown_address::Name;
 use super::{NeededRule, Route};
-use crate::hop::Ports;
+use crate::hop::{Detour, Ports};
 use crate::reachability::{Answer, Reachability};
 use crate::route::Hop;
 
@@ -26,6 +26,8 @@ pub(crate) struct DeniedEnd {
     pub(crate) reason: DecisionReason,
     /// Whether the denial does not depend on something unknown.
     pub(crate) is_certain: bool,
+    /// Whether the client bypasses its proxy, and so has no identity in the mesh.
+    pub(crate) is_unproxied: bool,
     /// The rules that the network plugin needs at this end.
     pub(crate) needed: Vec<NeededRule>,
 }
@@ -43,7 +45,9 @@ impl Route<'_> {
                 let mut needed = hop.needed_rules();
                 needed.retain(|rule| rule.direction == direction);
                 let end = DeniedEnd::new(layer, direction, answer);
-                ends.push(DeniedEnd { subjects: subjects.to_vec(), needed, ..end });
+                let is_unproxied =
+                    hop.possible_ports().any(|ports| ports.detour == Some(Detour::Unproxied));
+                ends.push(DeniedEnd { subjects: subjects.to_vec(), is_unproxied, needed, ..end });
             }
         }
         if let Some((direction, answer)) = self.denial_by_nodes(reach) {
@@ -63,6 +67,7 @@ impl DeniedEnd {
             subjects: Vec::new(),
             reason: decision.reason,
             is_certain: answer.doubt.is_none(),
+            is_unproxied: false,
             needed: Vec::new(),
         }
     }
