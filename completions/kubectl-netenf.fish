@@ -132,7 +132,7 @@ plain\t'Any other source, as JSON Lines or CSV'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
 medium\t''
 high\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l unused-for -d 'Recorded time after which a rule that was used before is reported as unused' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s o -l output -d 'Output: text, json, markdown (for a pull request) or sarif (for code scanning)' -r -f -a "text\t''
 json\t''
@@ -173,8 +173,10 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l from-cluster -d 'Lay the files over the objects of the kubeconfig\'s cluster, which show the pods that they lack'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -254,6 +256,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l ca
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -356,6 +359,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l from-cluster -d 'Read Hubble Relay or Goldmane, also with --dir or if an agent runs'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s w -l watch -d 'Follow the cluster until Ctrl-C, then print the summary'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fresh -d 'Start over: discard the stored counts, and the evidence of proposals that are learned again'
@@ -455,6 +459,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l running -d 'Derive from the workloads that run in the cluster too; this is the default without manifests'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secrets -d 'Also read the Secrets of those workloads\' namespaces, for the hosts in them'
@@ -555,6 +560,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l wait -d 'Wait until each group of workloads is available before the next is applied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scheduling-gates -d 'Add a scheduling gate to pod templates, which the agent removes when the policies are in force'
@@ -705,6 +711,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l a
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with --base in the two folders'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l assume-protect -d 'Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and --base'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -824,6 +831,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l any -d 'Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l peer -d 'Allow the pods of the peer (the default for pods), or its mesh identity'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l strict -d 'Fail on the first line that cannot be decoded'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1011,6 +1019,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l monitor -d 'Report connections that the policy would deny (the default)'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l protect -d 'Deny connections that the policy does not allow'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
@@ -1138,6 +1147,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l all -d 'Demote all policies of the namespace'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l suspend -d 'Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1232,6 +1242,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l acknowledged -d 'Also show acknowledged violations, with a STATE column'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, or if no policy applied to any flow of the recording'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s w -l watch -d 'After the list, print each change; JSON is one document per line'
@@ -1377,6 +1388,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l all -d 'Prune all proposals and policies of the namespace'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -1451,6 +1463,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1606,6 +1619,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l all -d 'List allowed and denied connections between workloads, as test cases for a cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dry-run -d 'With --all, only list the cases; this is also the default, as no packet is ever sent'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1671,6 +1685,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1777,6 +1792,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -s f -l follow -d 'Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l group -d 'Count connections by source and destination instead of listing flows'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l raw -d 'Also show replies, repeated packets and socket events'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand flows" -l print-filters -d 'Print the parsed filters, one per line, and exit'

@@ -90,7 +90,7 @@ aws\:"EKS\: log of the network policy agent"
 envoy\:"Istio sidecars\: access log of Envoy"
 plain\:"Any other source, as JSON Lines or CSV"))' \
 '--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
-'*--base=[What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)]:PLACE:_files' \
+'*--base=[What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)]:PLACE:_files' \
 '--unused-for=[Recorded time after which a rule that was used before is reported as unused]:TIME:_default' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
 '--output=[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -129,8 +129,10 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'(--cluster-state)--from-cluster[Lay the files over the objects of the kubeconfig'\''s cluster, which show the pods that they lack]' \
 '--all[List every finding by itself, also the low ones]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -202,6 +204,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -297,6 +300,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '(--input-file)--from-cluster[Read Hubble Relay or Goldmane, also with --dir or if an agent runs]' \
 '(--input-file)-w[Follow the cluster until Ctrl-C, then print the summary]' \
 '(--input-file)--watch[Follow the cluster until Ctrl-C, then print the summary]' \
@@ -393,6 +397,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
 '(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
 '--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
@@ -488,6 +493,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--accept-hints[Also write rules for connections that are guessed from names]' \
 '--wait[Wait until each group of workloads is available before the next is applied]' \
 '--scheduling-gates[Add a scheduling gate to pod templates, which the agent removes when the policies are in force]' \
@@ -627,6 +633,7 @@ never\:"Never"))' \
 '(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with --base in the two folders]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals of both folders as if they protected; needs --connectivity and --base]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -746,6 +753,7 @@ never\:"Never"))' \
 '--any[Allow all IPv4 and IPv6 addresses except private, shared, loopback and link-local ones; for Istio, every caller]' \
 '--peer[Allow the pods of the peer (the default for pods), or its mesh identity]' \
 '--strict[Fail on the first line that cannot be decoded]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -928,6 +936,7 @@ never\:"Never"))' \
 '(--protect)--monitor[Report connections that the policy would deny (the default)]' \
 '--protect[Deny connections that the policy does not allow]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--all-checks[Print every check of every policy, also those that pass]' \
 '--deny-all[Protect even without any rule, which denies everything]' \
 '--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
@@ -1060,6 +1069,7 @@ never\:"Never"))' \
 '()--all[Demote all policies of the namespace]' \
 '(--to)--suspend[Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -1144,6 +1154,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
 '(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, or if no policy applied to any flow of the recording]' \
 '-w[After the list, print each change; JSON is one document per line]' \
@@ -1277,6 +1288,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Prune all proposals and policies of the namespace]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -1348,6 +1360,7 @@ never\:"Never"))' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
 '--portable[Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1516,6 +1529,7 @@ never\:"Never"))' \
 '(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
 '--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1577,6 +1591,7 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
@@ -1669,6 +1684,7 @@ never\:"Never"))' \
 '(--input-file)-f[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
 '(--input-file)--follow[Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
+'--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '(--raw --first --last)--group[Count connections by source and destination instead of listing flows]' \
 '--raw[Also show replies, repeated packets and socket events]' \
 '--print-filters[Print the parsed filters, one per line, and exit]' \

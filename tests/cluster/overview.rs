@@ -75,6 +75,17 @@ fn a_kubeconfig_is_enough_and_missing_rights_are_named() {
     shop.run("annotate networkpolicy db networkenforcer.kubewarden.io/accept-service-port=soon");
     assert_eq!(run(admin, "audit --fail-on high").0, 0);
 
+    let draft = tempfile::NamedTempFile::new().unwrap();
+    let for_nobody = json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "dbb", "namespace": "shop"},
+        "spec": {"podSelector": {"matchLabels": {"app": "dbb"}}},
+    });
+    std::fs::write(draft.path(), for_nobody.to_string()).unwrap();
+    for (flag, is_certain) in [("", false), ("--from-cluster", true)] {
+        let (_, audit) = run(admin, format!("audit -f {} {flag}", draft.path().display()).trim());
+        assert_eq!(audit.contains("medium  no-pod  NetworkPolicy shop/dbb"), is_certain, "{audit}");
+    }
+
     shop.run("create role reader --verb=list --resource=deployments,services,networkpolicies");
     shop.run("create rolebinding reader --role=reader --user=dev");
     let user = plane.user("dev", None).unwrap();

@@ -48,9 +48,12 @@ pub(crate) struct Args {
     /// Exit with 1 if there is a finding of this severity or a higher one that is not accepted
     #[arg(long, value_enum, value_name = "SEVERITY")]
     fail_on: Option<FailOn>,
-    /// What -f, -k or --chart named before a change; only new and fixed findings are reported (repeatable)
+    /// What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)
     #[arg(long, value_name = "PLACE")]
     base: Vec<PathBuf>,
+    /// Lay the files over the objects of the kubeconfig's cluster, which show the pods that they lack
+    #[arg(long, conflicts_with = "cluster_state")]
+    from_cluster: bool,
     /// Recorded time after which a rule that was used before is reported as unused
     #[arg(long, value_name = "TIME", default_value = "30d", value_parser = crate::clock::parse_unused_for)]
     unused_for: i64,
@@ -84,7 +87,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::failed(format!("there is no {}", path.display()))
             .with_hint("check the name after --base"));
     }
-    let (overview, is_complete) = environments::audit(global, args)?;
+    let mut global = global.clone();
+    if args.from_cluster {
+        global.cluster = Some(global.connect()?);
+    }
+    let (overview, is_complete) = environments::audit(&global, args)?;
     let listing = match args.fail_on {
         _ if args.all => Listing::All,
         Some(FailOn::Low) => Listing::Short(Severity::Low),

@@ -90,11 +90,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let (Some(from), Some(to)) = (&args.from, &args.to) else { return all::run(global, args) };
     let (destination, port, protocol) = parse_destination(to)?;
     let global = &args.input.with_store(global)?;
-    let policies = args.input.read(global)?;
+    let ends = vec![from.clone(), destination.to_owned()];
+    let policies = PolicyInput { ends, ..args.input.clone() }.read(global)?;
     let context = policies.query_context(global);
     let query = Query::parse(&context, from, destination, (protocol, port))?;
     query.note.iter().for_each(|note| report_note(note));
-    let answer = query.evaluate(&context, &policies.reachability())?;
+    let mut answer = query.evaluate(&context, &policies.reachability())?;
+    policies.doubt_stand_ins(&query, &mut answer);
     answer.notes.iter().for_each(|note| report_note(note));
     print(&match args.output {
         None => text(&query, &answer),

@@ -54,7 +54,22 @@ fn peer(peer: &Peer) -> String {
 }
 
 fn pod_set(set: &PodSet) -> String {
-    format!("{} in {}", pods(&set.pods), namespaces(&set.namespaces))
+    // Cilium's selectors may name their namespace twice.
+    let is_twice = |name: &&str| {
+        let Namespaces::Labels(selector) = &set.namespaces else { return false };
+        let only_name = [(netenf_objects::NAMESPACE_NAME, *name)].into_iter().collect();
+        selector.labels == only_name
+            && !selector.requirements.is_empty()
+            && selector
+                .requirements
+                .iter()
+                .all(|own| &*own.key == netenf_objects::NAMESPACE_NAME && own.matches(&only_name))
+    };
+    let place = set
+        .only_namespace()
+        .filter(is_twice)
+        .map_or_else(|| namespaces(&set.namespaces), str::to_owned);
+    format!("{} in {place}", pods(&set.pods))
 }
 
 fn condition(whole: &Condition) -> String {

@@ -200,6 +200,7 @@ impl DeriveArgs {
             (Symbol::InternalClients, &self.internal_clients),
         ];
         Options {
+            reads_releases: false,
             enforcer: None,
             scope: match self.scope {
                 Scope::Workload => netenf_derive::Scope::Workload,

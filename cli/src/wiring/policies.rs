@@ -17,7 +17,6 @@ use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::peer_selector;
 use netenf_api::PeerRef;
 use netenf_client::Connection;
-use netenf_derive::declared::Declarations;
 use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_loader::{ClusterObjects, Request, require_rendered};
@@ -34,6 +33,7 @@ use crate::output::{escaped, pluralize, report};
 use crate::wiring::StateArgs;
 
 pub(crate) mod overview;
+mod stand_ins;
 
 /// The flags for policies and objects, besides the folder of `--dir`.
 #[derive(Debug, Clone, Default, clap::Args)]
@@ -47,6 +47,9 @@ pub(crate) struct PolicyInput {
     /// Evaluate monitoring policies and proposals as if they protected
     #[arg(long)]
     pub(crate) assume_protect: bool,
+    /// The ends of a question, for which the files may lack the pods.
+    #[arg(skip)]
+    pub(crate) ends: Vec<String>,
 }
 
 /// Policies and objects, ready to be evaluated.
@@ -208,7 +211,7 @@ impl PolicyInput {
         objects.load(self.request(global))?;
         roll_out(&mut objects.index, known.workloads);
         objects.notes.iter().for_each(|note| report_note(note));
-        add_operands(&mut objects, namespace);
+        stand_ins::add(&mut objects, namespace, &self.ends);
         let (state, files) = objects.policies.split_at(objects.policies_of_state);
         report_replaced(state, files);
         if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {
@@ -255,19 +258,6 @@ fn roll_out(index: &mut Index, workloads: Vec<Object>) {
             index.apply(workload);
         }
         index.roll_out(deployed);
-    }
-}
-
-/// Adds the pods that operators will create for the custom resources.
-fn add_operands(objects: &mut ClusterObjects, namespace: Option<&str>) {
-    let mut declarations = Declarations::new(namespace);
-    for object in &objects.policies {
-        if let Object::Other(document) = object {
-            declarations.add(document.clone());
-        }
-    }
-    for (workload, pod) in declarations.into_operands(&objects.index) {
-        objects.index.expect_workload(workload, &pod);
     }
 }
 

@@ -7,11 +7,13 @@ use serde_json::{Value, json};
 
 use crate::environment::Environment;
 
+mod changes;
 mod checks;
 mod corpora;
 mod outages;
 mod pull_request;
 mod repository;
+mod unseen;
 
 const AUDIT: &str = "audit --cluster-state state.yaml -f policy.yaml";
 

@@ -223,11 +223,14 @@ pub fn parse_workload(text: &str, namespace: Option<&str>) -> Result<Workload, Q
 
 /// A well-known kind that controls pods, or any other as the API spells it.
 fn custom_kind(word: &str) -> Option<&str> {
-    const KINDS: [&str; 7] = [
+    const KINDS: [&str; 10] = [
         Workload::CHILD_PODS,
+        "Application",
         "CloneSet",
         "Cluster",
         "DeploymentConfig",
+        "HelmChart",
+        "HelmRelease",
         "SparkApplication",
         "StrimziPodSet",
         "VirtualMachineInstance",

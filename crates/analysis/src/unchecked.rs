@@ -1,8 +1,13 @@
 //! Declared connections of which too little is known for a verdict.
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use netenf_learn::{AMBIENT_TUNNEL_PORT, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Direction, Endpoint, Peer, Protocol, Rule, Transport, TransportSet};
+use netenf_policy::{Direction, Endpoint, Labels, Peer, Protocol, Rule, Transport, TransportSet};
+
+use crate::reachability::unseen::PossibleEnd;
 
 /// How certain it is that a declared connection is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -49,6 +54,43 @@ pub struct UncheckedConnection {
     pub certainty: Certainty,
     /// What a person can do if it may be denied.
     pub fix: &'static str,
+}
+
+/// What the objects declare about pods that they do not show.
+#[derive(Debug, Default)]
+pub struct Unseen {
+    /// The connections of which an end is known only in part.
+    pub connections: Vec<PartialConnection>,
+    /// The namespaces with a release whose values turn on policies of its own.
+    pub with_chart_policies: BTreeSet<Arc<str>>,
+}
+
+/// A declared connection of which an end is known only in part.
+#[derive(Debug)]
+pub struct PartialConnection {
+    /// The client and the server.
+    pub ends: [PartialEnd; 2],
+    /// Their names in messages.
+    pub names: [String; 2],
+    /// The port of the server's pods, if it is known.
+    pub transport: Option<(Protocol, u16)>,
+    /// The object and the field that declare it.
+    pub place: String,
+    /// How certain it is that it is made.
+    pub certainty: Certainty,
+}
+
+/// An end of a [`PartialConnection`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum PartialEnd {
+    /// A workload among the objects.
+    Workload(Workload),
+    /// The pods of a release, or of a Service that is not among the objects.
+    Named(Workload),
+    /// The pods that a Service selects in its namespace.
+    Selected(Arc<str>, Labels),
+    /// A client that is not described as a pod.
+    Other(PossibleEnd),
 }
 
 /// A declared call to a Service that lacks the port, or pods.

@@ -219,6 +219,7 @@ kinds:
   kind: WorkflowTemplate
   pods: &workflow
   - labels: {workflows.argoproj.io/completed: "false"}
+    labelsFrom: [spec.podMetadata.labels]
     to: [apiserver]
     dials: ["spec.templates[].container.env", "spec.templates[].container.args", "spec.templates[].script.env", "spec.templates[].script.source"]
 - group: argoproj.io
@@ -228,6 +229,7 @@ kinds:
   kind: CronWorkflow
   pods:
   - labels: {workflows.argoproj.io/completed: "false"}
+    labelsFrom: [spec.workflowSpec.podMetadata.labels]
     to: [apiserver]
     dials: [spec.workflowSpec.templates]
 
@@ -237,10 +239,19 @@ kinds:
   operator: &cert-manager {labels: {app: cert-manager, app.kubernetes.io/component: controller}, dials: [spec.acme.server, spec.vault.server, spec.venafi.tpp.url]}
   pods:
   - role: solver
-    onlyWith: spec.acme
-    labels: {acme.cert-manager.io/http01-solver: "true"}
+    onlyWith: spec.acme.solvers[].http01
+    labels: &solver {acme.cert-manager.io/http01-solver: "true"}
     from: ["ingress:8089"]
 - {group: cert-manager.io, kind: ClusterIssuer, operator: *cert-manager}
+# The solver of a ClusterIssuer runs in the namespace that asks for the certificate.
+- group: cert-manager.io
+  kind: Certificate
+  refersTo: {kind: ClusterIssuer, with: "spec.acme.solvers[].http01", field: spec.issuerRef.name}
+  pods: &solvers [{role: solver, labels: *solver, from: ["ingress:8089"]}]
+- group: networking.k8s.io
+  kind: Ingress
+  refersTo: {kind: ClusterIssuer, with: "spec.acme.solvers[].http01", annotation: cert-manager.io/cluster-issuer}
+  pods: *solvers
 - {group: external-secrets.io, kind: SecretStore, operator: &external-secrets {labels: {app.kubernetes.io/name: external-secrets}, dials: [spec.provider]}}
 - {group: external-secrets.io, kind: ClusterSecretStore, operator: *external-secrets}
 - {group: source.toolkit.fluxcd.io, kind: GitRepository, operator: &flux {labels: {app: source-controller}, dials: [spec.url, spec.endpoint]}}

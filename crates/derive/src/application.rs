@@ -34,6 +34,10 @@ pub struct Application {
     pub name: String,
     /// Its workloads.
     pub members: BTreeSet<WorkloadId>,
+    /// Those of them behind a Service.
+    pub(crate) servers: BTreeSet<WorkloadId>,
+    /// Whether its namespace gets pods that no manifest describes.
+    pub has_created_pods: bool,
     /// Together they select its pods.
     pub(crate) selectors: Vec<Selector>,
     /// The further peers without which the enforcer would keep the addresses of its Services closed.
@@ -66,16 +70,24 @@ pub(crate) fn find(
             .filter(|workload| workload.origin != Origin::Cluster && !workload.is_host_network)
             .collect();
         let mut groups: BTreeMap<String, Vec<&Workload<'_>>> = BTreeMap::new();
+        let wholes = wholes(&all, options);
         for workload in &all {
-            groups
-                .entry(dns_label(group_name(workload, options).unwrap_or_default()))
-                .or_default()
-                .push(workload);
+            let name = group_name(workload, options).unwrap_or_default();
+            groups.entry(dns_label(wholes.get(name).unwrap_or(&name))).or_default().push(workload);
         }
+        let services = inventory.services.get(namespace).into_iter().flat_map(BTreeMap::values);
+        let backends: BTreeSet<_> = services.flat_map(|service| &service.backends).collect();
         let application = |name, members: &[&Workload<'_>], selectors| Application {
             namespace: namespace.clone(),
             name,
             members: members.iter().map(|workload| workload.id.clone()).collect(),
+            servers: members
+                .iter()
+                .map(|workload| &workload.id)
+                .filter(|id| backends.contains(id))
+                .cloned()
+                .collect(),
+            has_created_pods: growing.contains(namespace),
             selectors,
             services: BTreeSet::new(),
         };
@@ -105,6 +117,25 @@ pub(crate) fn find(
         services.extend(closed.map(|service| Selector::of_labels(service.selector.clone())));
     }
     applications
+}
+
+/// For releases that are parts of the same thing, the name of that. Each component of a chart may have
+/// a release label of its own.
+fn wholes<'a>(workloads: &[&'a Workload<'_>], options: &'a Options) -> BTreeMap<&'a str, &'a str> {
+    let mut parts = BTreeMap::<&str, BTreeSet<&str>>::new();
+    for workload in
+        workloads.iter().filter(|own| !options.sources.contains_key(&*own.document.file))
+    {
+        if let (Some(whole), Some(release)) =
+            (workload.labels.value(PART_OF), group_name(workload, options))
+        {
+            parts.entry(whole).or_default().insert(release);
+        }
+    }
+    let shared = parts.into_iter().filter(|(_, releases)| releases.len() > 1);
+    shared
+        .flat_map(|(whole, releases)| releases.into_iter().map(move |release| (release, whole)))
+        .collect()
 }
 
 fn group_name<'a>(workload: &'a Workload<'_>, options: &'a Options) -> Option<&'a str> {

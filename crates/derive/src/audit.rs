@@ -15,7 +15,7 @@ use netenf_policy::{Endpoint, Labels, PodEndpoint, PodTraits, Protocol, Transpor
 use crate::derivation::Derivation;
 use crate::edge::Edge;
 use crate::json::Fields as _;
-use crate::peer::{EdgeEnd, Symbol};
+use crate::peer::{EdgeEnd, Symbol, Unknown};
 use crate::policy::Policy;
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
@@ -66,7 +66,11 @@ pub fn audit<'a>(derivation: &'a Derivation<'a>, policies: &ExpectedPods<'_>) ->
             Some(directions) => audit.blocked.push((edge, directions)),
         }
     }
-    let has_client = |gap: &&Edge| matches!(gap.source, EdgeEnd::Workload(_));
+    // Nothing declares that replicas without a port call each other.
+    let has_client = |gap: &&Edge| {
+        matches!(gap.source, EdgeEnd::Workload(_))
+            && gap.destination != EdgeEnd::Unknown(Unknown::Replicas)
+    };
     audit.unchecked.extend(derivation.gaps.iter().filter(has_client));
     let declared = declared_ports(derivation);
     let workloads =

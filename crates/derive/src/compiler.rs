@@ -38,12 +38,15 @@ pub(crate) struct Compiler<'a, 'b> {
     pub(crate) enforcer: Plugin,
     pub(crate) edges: Edges,
     gaps: Vec<Gap>,
+    pub(crate) unseen_calls: Edges,
     pub(crate) unroutable: BTreeSet<UnroutableCall>,
     pub(crate) applications: Vec<Application>,
     /// The ports and unknown peers for which an intent says that nothing is missing.
     pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
     /// The hosts under which routes publish Services.
     pub(crate) public_hosts: BTreeSet<&'a str>,
+    /// The workloads that name one of these hosts, each with the host.
+    pub(crate) own_host_clients: BTreeSet<(WorkloadId, String)>,
     pub(crate) findings: BTreeSet<Finding>,
     /// The objects whose values a workload reads.
     pub(crate) read: BTreeSet<*const Document>,
@@ -65,10 +68,12 @@ impl<'a, 'b> Compiler<'a, 'b> {
             enforcer,
             edges: BTreeMap::new(),
             gaps: Vec::new(),
+            unseen_calls: Edges::new(),
             unroutable: BTreeSet::new(),
             applications: Vec::new(),
             ignored: BTreeSet::new(),
             public_hosts: BTreeSet::new(),
+            own_host_clients: BTreeSet::new(),
             findings: BTreeSet::new(),
             read: BTreeSet::new(),
         }
@@ -103,6 +108,20 @@ impl<'a, 'b> Compiler<'a, 'b> {
             let key = (source.clone(), destination.clone(), port);
             self.edges.entry(key).or_default().insert(evidence.clone());
         }
+    }
+
+    /// Adds a call that gets no rule, since the pods of one end are not known.
+    pub(crate) fn add_unseen(
+        &mut self,
+        source: &EdgeEnd,
+        server: EdgeEnd,
+        port: Option<Port>,
+        evidence: &Evidence,
+    ) {
+        self.unseen_calls
+            .entry((source.clone(), server, port))
+            .or_default()
+            .insert(evidence.clone());
     }
 
     /// Whether the whole namespace is one application, so that unknown pods in it need no rules.
@@ -215,6 +234,13 @@ impl<'a, 'b> Compiler<'a, 'b> {
                     .filter_map(|port| port.pod_port(backend))
                     .collect()
             };
+            // Only its pods know the number of a named port.
+            if ports.is_empty()
+                && backend.origin == Origin::Service
+                && !service.chosen_ports(choice).is_empty()
+            {
+                self.add_unseen(source, EdgeEnd::Workload(backend.id.clone()), None, evidence);
+            }
             found.extend(
                 ports.into_iter().map(|port| (EdgeEnd::Workload(backend.id.clone()), Some(port))),
             );

@@ -9,7 +9,7 @@ use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
 use netenf_analysis::preflight::{Certainty, DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
-use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableCall};
+use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableCall, Unseen};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, may_declare, read_documents, take_items};
@@ -17,12 +17,14 @@ use netenf_policy::{Direction, Endpoint, NamedPort, PodEndpoint, Protocol, SIDEC
 use serde_json::Value;
 
 use crate::rules::find_connections;
+use crate::rules::unrendered::target_namespace;
 use crate::{
     Confidence, Derivation, Document, Documents, Edge, EdgeEnd, Evidence, Options, Origin, Plugin,
     Rule, Scope, Symbol, Unknown,
 };
 
 mod change;
+mod unseen;
 
 /// Stands for the file of these objects.
 const LOCATION: &str = "the cluster's objects";
@@ -44,6 +46,8 @@ pub struct Declared {
     pub operands: Vec<(Workload, PodEndpoint)>,
     /// The others.
     pub unchecked: Vec<UncheckedConnection>,
+    /// What is known about the ends that are not among the objects.
+    pub unseen: Unseen,
     /// The calls that reach no pod, whatever the policies are.
     pub unroutable: BTreeSet<UnroutableCall>,
 }
@@ -69,6 +73,13 @@ impl Declarations {
         declared
     }
 
+    /// The releases of Flux, Argo CD and k3s, each in the namespace of its pods.
+    pub fn releases(&self) -> impl Iterator<Item = Workload> {
+        self.documents.objects.iter().filter_map(|document| {
+            Some(Workload::new(target_namespace(document)?, document.kind(), document.name()))
+        })
+    }
+
     /// Only [`Declared::operands`].
     pub fn into_operands(mut self, index: &Index) -> Vec<(Workload, PodEndpoint)> {
         self.documents.objects.retain(|document| {
@@ -91,6 +102,7 @@ impl Declarations {
         let options = Options {
             enforcer: Plugin::named("calico"),
             cluster_domain: String::new(),
+            reads_releases: true,
             ..Options::default()
         };
         let Ok((derivation, _)) = find_connections(&self.documents, &[], &options) else {
@@ -115,6 +127,11 @@ impl Declarations {
         declared.connections = of_sidecars;
         let sidecars: Vec<_> =
             declared.connections.iter().map(|call| call.client.clone()).collect();
+        let mut ends = unseen::Ends::new(&derivation, &self.documents.objects, index);
+        let unseen_calls = derivation.unseen_calls.iter().filter(|edge| !edge.is_hint());
+        for edge in unseen_calls.flat_map(|edge| with_running_ends(edge, &derivation, index)) {
+            ends.add(&edge);
+        }
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
         // Each cluster binds some roles to all accounts.
@@ -139,6 +156,9 @@ impl Declarations {
                 {
                     let is_to_sidecar = edge.has_rule(Rule::Scrape)
                         && edge.port.is_some_and(|port| SIDECAR_PORTS.contains(&port.first));
+                    if !is_to_sidecar && !is_to_unknown_host(edge) {
+                        ends.add(edge);
+                    }
                     add(
                         edge,
                         if is_to_sidecar { UncheckedKind::Mesh } else { UncheckedKind::Incomplete },
@@ -147,6 +167,7 @@ impl Declarations {
                 declared.connections.extend(connection);
             }
         }
+        declared.unseen = ends.unseen;
         declared.unroutable = derivation.unroutable;
         declared.unroutable.retain(|call| call.is_confirmed_by(index));
         declared
@@ -400,17 +421,8 @@ fn certainty(edge: &Edge) -> Certainty {
 
 /// The Service that an edge names, if it is not among the objects. Only its lookup has a verdict.
 fn missing_service(edge: &Edge) -> Option<EndpointPattern> {
-    let (EdgeEnd::Workload(client), EdgeEnd::Unknown(Unknown::Host(host))) =
-        (&edge.source, &edge.destination)
-    else {
-        return None;
-    };
-    let labels: Vec<&str> = host.split('.').take_while(|label| *label != "svc").collect();
-    let (name, namespace) = match labels[..] {
-        [.., name, namespace] => (name, namespace),
-        _ => (host.as_str(), &*client.namespace),
-    };
-    Some(EndpointPattern::from_workload(&Workload::new(namespace, "Service", name)))
+    let EdgeEnd::Unknown(Unknown::Host(host)) = &edge.destination else { return None };
+    Some(EndpointPattern::from_workload(&unseen::service_of(host, &edge.source)?))
 }
 
 fn pattern(end: &EdgeEnd) -> Option<EndpointPattern> {

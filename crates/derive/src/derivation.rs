@@ -44,6 +44,9 @@ pub struct Derivation<'a> {
     /// The connections of workloads whose other end is [unknown](EdgeEnd::Unknown), sorted. Each has
     /// a finding, and is uncovered in the workload's policy.
     pub gaps: Vec<Edge>,
+    /// The calls of releases that are not rendered, and those to Services whose pods or ports are
+    /// not known.
+    pub(crate) unseen_calls: Vec<Edge>,
     pub(crate) unroutable: BTreeSet<netenf_analysis::unchecked::UnroutableCall>,
     /// What a person should check, the most severe first.
     pub findings: Vec<Finding>,

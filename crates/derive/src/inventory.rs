@@ -80,6 +80,7 @@ impl<'a> Inventory<'a> {
         for document in manifests {
             inventory.add_manifest(document);
         }
+        inventory.operands.find_referenced(manifests);
         inventory.add_workloads();
         inventory.add_services();
         inventory.add_namespaces(options);
@@ -128,7 +129,10 @@ impl<'a> Inventory<'a> {
         self.services.values().flat_map(BTreeMap::values)
     }
 
-    pub(crate) fn workloads_in(&self, namespace: &Arc<str>) -> impl Iterator<Item = &Workload<'a>> {
+    pub(crate) fn workloads_in(
+        &self,
+        namespace: &Arc<str>,
+    ) -> impl Iterator<Item = &Workload<'a>> + use<'a, '_> {
         workloads_in(&self.workloads, namespace)
     }
 

@@ -3,7 +3,7 @@
 //! `data/operands.yaml` is the built-in table. An OperandTable among the manifests adds to it, and
 //! replaces its entries for the same kinds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_policy::Labels;
 use serde::Deserialize;
@@ -29,10 +29,26 @@ pub(crate) struct OperandKind {
     /// Fields that must have one of these values.
     #[serde(default)]
     when: BTreeMap<String, Vec<String>>,
+    /// Another object that it must name.
+    refers_to: Option<Reference>,
     #[serde(default)]
     pub(crate) pods: Vec<OperandPods>,
     #[serde(default)]
     pub(crate) operator: Operator,
+}
+
+/// The name of a cluster-wide object in an annotation or in a field.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+struct Reference {
+    kind: String,
+    /// A field that this object must have.
+    with: String,
+    annotation: String,
+    field: String,
+    /// The names of these objects among the manifests.
+    #[serde(skip)]
+    names: BTreeSet<String>,
 }
 
 /// The pods of the operator itself.
@@ -100,12 +116,31 @@ impl OperandTable {
         Ok(())
     }
 
+    /// Notes the objects that others may name.
+    pub(crate) fn find_referenced(&mut self, documents: &[Document]) {
+        for reference in self.kinds.iter_mut().filter_map(|kind| kind.refers_to.as_mut()) {
+            let found = documents.iter().filter(|document| {
+                document.kind() == reference.kind && !document.value.all(&reference.with).is_empty()
+            });
+            reference.names = found.map(|document| document.name().to_owned()).collect();
+        }
+    }
+
     pub(crate) fn find(&self, document: &Document) -> Option<&OperandKind> {
         let has_value = |(path, values): (&String, &Vec<String>)| {
             values.iter().any(|value| document.value.text(path) == Some(value))
         };
-        let mut kinds = self.kinds.iter();
-        kinds.find(|it| document.is(&it.group, &it.kind) && it.when.iter().all(has_value))
+        let is_named = |reference: &Reference| {
+            let name = document
+                .annotation(&reference.annotation)
+                .or(document.value.text(&reference.field));
+            name.is_some_and(|name| reference.names.contains(name))
+        };
+        self.kinds.iter().find(|kind| {
+            document.is(&kind.group, &kind.kind)
+                && kind.when.iter().all(has_value)
+                && kind.refers_to.as_ref().is_none_or(is_named)
+        })
     }
 }
 
@@ -118,7 +153,7 @@ impl OperandKind {
         document: &'a Document,
     ) -> Vec<(&OperandPods, Workload<'a>)> {
         let existing =
-            self.pods.iter().filter(|pods| !document.value.at(&pods.only_with).is_null());
+            self.pods.iter().filter(|pods| !document.value.all(&pods.only_with).is_empty());
         existing.map(|pods| (pods, pods.workload(document))).collect()
     }
 }

@@ -35,6 +35,8 @@ pub struct Options {
     pub node_resolvers: Vec<std::net::IpAddr>,
     /// The calls that the objects of the cluster declare. Those to the manifests get rules.
     pub existing_calls: Vec<Edge>,
+    /// Whether the values of releases that are not rendered declare calls. These get no rules.
+    pub reads_releases: bool,
 }
 
 /// What a policy protects.
@@ -88,6 +90,7 @@ impl Default for Options {
         Self {
             node_resolvers: Vec::new(),
             existing_calls: Vec::new(),
+            reads_releases: false,
             enforcer: None,
             scope: Scope::default(),
             internet: Vec::new(),

@@ -46,6 +46,8 @@ pub enum Unknown {
     Backends,
     /// The pods that a workload may create.
     CreatedPods,
+    /// The other pods of a StatefulSet that declares no port.
+    Replicas,
     /// The pods that a scraper discovers.
     ScrapeTargets,
     /// A host, or the key whose value is one.
@@ -150,6 +152,7 @@ impl Unknown {
             Self::Clients => UNKNOWN_CLIENTS,
             Self::Backends => "backends",
             Self::CreatedPods => "created-pods",
+            Self::Replicas => "replicas",
             Self::ScrapeTargets => "scrape-targets",
             Self::Host(name) | Self::Unrendered(name) => name,
         }

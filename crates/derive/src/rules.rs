@@ -24,6 +24,7 @@ mod hint;
 mod ingress_controller;
 mod intent;
 mod operand;
+pub(crate) mod release;
 mod replicas;
 mod role_binding;
 mod route;
@@ -31,7 +32,7 @@ mod scrape;
 mod shipped_policy;
 mod sidecar;
 mod unknown_clients;
-mod unrendered;
+pub(crate) mod unrendered;
 mod webhook;
 
 /// The kinds that rules read, besides workloads and the custom resources of the operand table.
@@ -90,17 +91,22 @@ pub(crate) fn find_connections<'a>(
     workload_phase(&mut compiler);
     instance_phase(&mut compiler);
     cluster_phase(&mut compiler);
+    if options.reads_releases {
+        release::add(&mut compiler);
+    }
     if options.scope == Scope::Application {
         let of_operators =
             unrendered::unknown_resources(&inventory).map(|document| document.namespace.clone());
         let growing = compiler.namespaces_with_created_pods().chain(of_operators).collect();
         compiler.applications = application::find(&inventory, (options, enforcer), &growing);
+        route::report_own_hosts(&mut compiler);
     }
     coverage::report(&mut compiler, enforcer);
     let unrendered = unrendered::report(&mut compiler);
     let (gaps, inner_gaps) = compiler.take_gaps();
     coverage::lower_findings_of_tests(&mut compiler);
 
+    let unseen_calls = to_list(std::mem::take(&mut compiler.unseen_calls));
     let Compiler { edges, bindings, mut findings, ignored, applications, unroutable, .. } =
         compiler;
     let skipped = skipped_kinds(&inventory);
@@ -117,6 +123,7 @@ pub(crate) fn find_connections<'a>(
         namespace_labels: inventory.namespaces,
         edges: to_list(edges),
         gaps: to_list(gaps),
+        unseen_calls,
         unroutable,
         unrendered,
         ignored,

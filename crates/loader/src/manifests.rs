@@ -90,15 +90,13 @@ impl SourceArgs {
             Some(Finding::new(FindingKind::Invalid, part.folder.display(), part.failure.as_ref()?))
         });
         documents.findings.extend(failures);
-        // Otherwise the objects that deploy a part have to show that it lacks pods.
-        let is_whole = parts.iter().all(|part| part.unrendered.is_empty());
         for (part, manifest) in repository.manifests(&parts) {
             let known = documents.objects.len();
             manifest.read(&mut |name, text| {
-                documents.read(name, text, detail, part.namespace.as_deref().unwrap_or(namespace))
+                documents.read(name, text, detail, part.namespace_of(manifest).unwrap_or(namespace))
             })?;
             let rendered = documents.objects.extract_if(known.., |object| {
-                is_whole && part.has_rendered(object.kind(), object.name())
+                part.has_rendered((object.kind(), object.name()), &parts)
             });
             rendered.for_each(drop);
         }

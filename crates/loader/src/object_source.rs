@@ -12,6 +12,7 @@ use netenf_objects::object::{
 use netenf_overview::{ACCEPT_ANNOTATION_PREFIX, ObjectName, Source};
 use netenf_policy::PolicyObject;
 use serde::Deserialize as _;
+use serde_json::Value;
 
 /// Labels of the policies that a platform writes: Kubernetes' add-on manager and Flux's bootstrap.
 const PLATFORM_LABELS: [(&str, &str); 2] =
@@ -91,6 +92,34 @@ fn source(metadata: &ObjectMeta) -> Source {
 
 fn has_variable(spec: &impl serde::Serialize) -> bool {
     serde_json::to_string(spec).is_ok_and(|text| text.contains("${"))
+}
+
+/// The name of an object that has a policy inside, from which a controller such as Kyverno creates one.
+pub fn generator_of_policies(object: &Object) -> Option<String> {
+    let Object::Other(document) = object else { return None };
+    let (kind, name) = (document["kind"].as_str()?, document["metadata"]["name"].as_str()?);
+    // The patches of a kustomization change policies that are read.
+    (kind != "Kustomization" && has_policy(&document["spec"])).then(|| format!("{kind} {name}"))
+}
+
+fn has_policy(value: &Value) -> bool {
+    match value {
+        Value::Object(fields) => {
+            let has_content = ["clone", "cloneList", "data", "spec"]
+                .iter()
+                .any(|name| fields.contains_key(*name));
+            (has_content
+                && (value["kind"] == "NetworkPolicy" || PolicyKind::of_document(value).is_some()))
+                || fields.values().any(has_policy)
+        }
+        Value::Array(items) => items.iter().any(has_policy),
+        Value::Null | Value::Bool(_) | Value::Number(_) | Value::String(_) => false,
+    }
+}
+
+/// Whether it is an object of Flux, Argo CD or k3s that installs a chart or a folder.
+pub fn is_release(object: &Object) -> bool {
+    unrendered_namespace(object).is_some()
 }
 
 /// The namespace into which an object of Flux, Argo CD or k3s installs what the files do not show.

@@ -17,7 +17,7 @@ use netenf_objects::resource::{ApiResource, GetState, Purpose};
 use netenf_objects::translation::UnsupportedPolicy;
 use netenf_objects::translation::{CILIUM_SETTINGS, PolicyDocument, PolicyKind};
 use netenf_objects::{Diagnostic, Index, Object};
-use netenf_overview::Source;
+use netenf_overview::{Releases, Source};
 use netenf_policy::PolicyObject;
 
 use crate::cluster::{CLUSTER, Lister, Namespaces};
@@ -54,6 +54,8 @@ pub struct ClusterObjects {
     pub notes: Vec<String>,
     /// The namespaces into which a repository deploys from elsewhere.
     unrendered: BTreeSet<String>,
+    /// The releases that repositories install.
+    releases: Releases,
     /// The positions in `policies` of the objects of Flux and Argo CD that a repository accounts for.
     followed: BTreeSet<usize>,
     /// For each namespace, the first file with one of its objects.
@@ -293,6 +295,7 @@ impl ClusterObjects {
         self.notes.extend(repository.notes(&parts));
         for part in &parts {
             self.unrendered.extend(part.unrendered.iter().cloned());
+            self.releases += part.releases;
             if let Some(problem) = &part.failure {
                 let name = part.folder.display().to_string();
                 self.diagnostics.push(Diagnostic::new(
@@ -307,7 +310,7 @@ impl ClusterObjects {
             usize::from(!parts.is_empty() && (!repository.is_plain || args.environment.is_some()));
         for (part, manifest) in repository.manifests(&parts) {
             let (file, namespace) =
-                (manifest.file.display().to_string(), part.namespace.as_deref().or(namespace));
+                (manifest.file.display().to_string(), part.namespace_of(manifest).or(namespace));
             let known = self.policies.len();
             manifest.read(&mut |location, text| {
                 self.read_file((location, Some(&file)), text, namespace)
@@ -318,6 +321,12 @@ impl ClusterObjects {
                     .filter(|(object, _)| part.accounts_for(object))
                     .map(|(_, position)| position),
             );
+        }
+        if let Some(declarations) = &mut self.declarations {
+            parts
+                .iter()
+                .flat_map(|part| part.applications.clone())
+                .for_each(|object| declarations.add(object));
         }
         Ok(())
     }
@@ -334,15 +343,22 @@ impl ClusterObjects {
 
     /// The namespaces that get objects which the files do not show.
     pub fn unrendered_namespaces(&self) -> BTreeSet<String> {
+        self.other_installers().chain(self.unrendered.iter().cloned()).collect()
+    }
+
+    /// How many releases the objects install.
+    pub fn releases(&self) -> Releases {
+        Releases { total: self.releases.total + self.other_installers().count(), ..self.releases }
+    }
+
+    /// The namespace of each release that no repository accounts for.
+    fn other_installers(&self) -> impl Iterator<Item = String> {
         let others = self
             .policies
             .iter()
             .enumerate()
             .filter(|(position, _)| !self.followed.contains(position));
-        others
-            .filter_map(|(_, object)| object_source::unrendered_namespace(object))
-            .chain(self.unrendered.iter().cloned())
-            .collect()
+        others.filter_map(|(_, object)| object_source::unrendered_namespace(object))
     }
 
     fn read_file(

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! tree (files) -> discovery (what is deployed as a whole) -> parts -> environments
-//!                   └─ kustomization, chart, gitops
+//!                   └─ kustomization, chart, remote_chart, gitops
 //! ```
 //!
 //! Renderers get a copy of the files that they need, and so cannot leave the repository.
@@ -26,6 +26,7 @@ mod gitops;
 mod kustomization;
 mod part;
 mod reader;
+mod remote_chart;
 mod tree;
 mod variables;
 
@@ -38,6 +39,9 @@ pub struct RepositoryArgs {
     /// Render the kustomizations and charts in a folder, with kubectl and helm
     #[arg(long)]
     pub(crate) render: bool,
+    /// Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions
+    #[arg(long)]
+    fetch_charts: bool,
     /// File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)
     #[arg(long, value_name = "PATTERN", value_parser = tree::parse_pattern)]
     exclude: Vec<glob::Pattern>,
@@ -68,7 +72,7 @@ pub(crate) struct Repository {
 impl RepositoryArgs {
     /// Whether one of the flags is set.
     pub fn is_given(&self) -> bool {
-        self.render || !self.exclude.is_empty() || self.environment.is_some()
+        self.render || self.fetch_charts || !self.exclude.is_empty() || self.environment.is_some()
     }
 
     /// Whether no environment is asked for, or a folder that was read has it.
@@ -84,6 +88,7 @@ impl RepositoryArgs {
         let opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
         let render = (self.render || opened.values().any(|repository| !repository.is_plain))
             .then(|| "--render".to_owned());
+        let render = if self.fetch_charts { Some("--fetch-charts".to_owned()) } else { render };
         let exclude = self.exclude.iter().map(|pattern| format!("--exclude={pattern}"));
         let environment = self.environment.iter().map(|name| format!("--environment={name}"));
         render.into_iter().chain(exclude).chain(environment).collect()
@@ -100,7 +105,12 @@ impl RepositoryArgs {
             return Ok(Arc::clone(known));
         }
         let tree = tree::Tree::scan(folder, &self.exclude, &self.texts)?;
-        let found = discovery::discover(&tree, self.render, namespace.unwrap_or("default"))?;
+        let fetcher = self.fetch_charts.then(|| remote_chart::Fetcher::new(&tree));
+        let found = discovery::discover(
+            &tree,
+            (self.render || self.fetch_charts, fetcher.as_ref()),
+            namespace.unwrap_or("default"),
+        )?;
         let discovery::Found { parts, is_plain, mut notes } = found;
         let environments = environment::group(&parts);
         notes.extend(without_workloads(&parts, &environments));
@@ -146,7 +156,8 @@ impl Repository {
         let unseen: BTreeSet<_> = parts.iter().flat_map(|part| &part.unseen).collect();
         let note = (!unseen.is_empty())
             .then(|| format!("not rendered, so the result may differ: {}", list_some(unseen, 5)));
-        self.notes.iter().cloned().chain(note).collect()
+        let of_parts: BTreeSet<_> = parts.iter().flat_map(|part| &part.notes).collect();
+        self.notes.iter().chain(of_parts).cloned().chain(note).collect()
     }
 
     /// The manifests of `parts`. Loose files are in the order of their paths.
@@ -205,19 +216,43 @@ impl Manifest {
     }
 }
 
-/// A note about the folders with policies that no environment has together with a workload.
+/// A note about the folders with policies that no environment has together with their workloads.
 fn without_workloads(
     parts: &[Part],
     environments: &BTreeMap<String, Vec<usize>>,
 ) -> Option<String> {
-    let has_pods = |position: &usize| parts[*position].claims.values().any(Option::is_none);
-    let judged: BTreeSet<_> =
-        environments.values().filter(|members| members.iter().any(has_pods)).flatten().collect();
+    let with_pods = |positions: &mut dyn Iterator<Item = usize>| -> BTreeSet<&str> {
+        let claims = positions.flat_map(|position| &parts[position].claims);
+        claims.filter(|(_, hash)| hash.is_none()).map(|(claim, _)| namespace_of(claim)).collect()
+    };
+    let anywhere = with_pods(&mut (0..parts.len()));
+    let mut judged = BTreeSet::new();
+    for members in environments.values() {
+        let beside = with_pods(&mut members.iter().copied());
+        // A policy for a namespace without any workload may be for a chart's pods, or for all namespaces.
+        let is_beside =
+            |name| beside.contains(name) || (!anywhere.contains(name) && !beside.is_empty());
+        for position in members {
+            judged.extend(
+                policy_namespaces(&parts[*position])
+                    .filter(|name| is_beside(*name))
+                    .map(|name| (*position, name)),
+            );
+        }
+    }
     let alone = parts.iter().enumerate().filter(|(position, part)| {
-        !judged.contains(position) && part.claims.keys().any(|claim| claim.contains("Policy/"))
+        policy_namespaces(part).any(|name| !judged.contains(&(*position, name)))
     });
     let folders: BTreeSet<_> = alone.map(|(_, part)| part.folder.display().to_string()).collect();
-    (!judged.is_empty() && !folders.is_empty()).then(|| format!("not checked: the effect of the policies in {}, since nothing deploys them with a workload; to add them, give them to a further -f", list_some(folders, 5)))
+    (!anywhere.is_empty() && !folders.is_empty()).then(|| format!("not checked: the effect of the policies in {}, since nothing deploys them with the workloads of their namespace; to add them, give them to a further -f", list_some(folders, 5)))
+}
+
+fn policy_namespaces(part: &Part) -> impl Iterator<Item = &str> {
+    part.claims.keys().filter(|claim| claim.contains("Policy/")).map(|claim| namespace_of(claim))
+}
+
+fn namespace_of(claim: &str) -> &str {
+    claim.split(['/', ' ']).next().unwrap_or_default()
 }
 
 pub(crate) fn is_folder(path: &Path) -> bool {

@@ -33,6 +33,8 @@ pub enum Effect {
     IdleRules,
     /// Domain names match nothing, because the enforcer does not see their lookups.
     IdleNames,
+    /// A rule names a Service that is not among the objects, so some verdicts are unknown.
+    LacksService,
     /// Something else, which the message says.
     Other,
 }

@@ -163,6 +163,9 @@ pub(crate) fn of_pod(pod: &Pod) -> Option<Sign> {
 }
 
 pub(crate) fn of_document(document: &Value) -> Option<Sign> {
+    if document["apiVersion"] == "route.openshift.io/v1" {
+        return Some(Sign::OpenShift);
+    }
     let metadata = &document["metadata"];
     (document["kind"] == "ConfigMap"
         && metadata["namespace"] == SYSTEM

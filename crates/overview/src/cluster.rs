@@ -10,11 +10,14 @@ use netenf_analysis::monitor::Monitor;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::reachability::Reachability;
 pub(crate) use netenf_analysis::reachability::side::{Compiled, Verdict};
+use netenf_analysis::reachability::unseen::{NAMING_LABELS, PossibleEnd, Question, UnseenPods};
 use netenf_api::Backend;
 use netenf_learn::proposal::Peer;
 use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::{Enforcer, Index};
-use netenf_policy::{Endpoint, PodEndpoint, PodSet, Policy, Selector};
+use netenf_policy::{
+    Direction, Endpoint, Operator, PodEndpoint, PodSet, Policy, Selector, TransportSet,
+};
 use netenf_proposals::lifecycle::Resource;
 
 use crate::input::Input;
@@ -26,6 +29,7 @@ pub(crate) struct Cluster<'a> {
     pub(crate) index: &'a Index,
     pub(crate) monitor: Monitor,
     pub(crate) reach: Reachability,
+    pub(crate) unseen: UnseenPods<'a>,
     /// Sorted.
     pub(crate) members: Vec<Member<'a>>,
     pub(crate) rules: Vec<WrittenRule<'a>>,
@@ -41,6 +45,8 @@ pub(crate) struct Member<'a> {
     pub(crate) id: Workload,
     /// Whether objects show it, and not only flows or our policies.
     pub(crate) has_object: bool,
+    /// Whether an operator will create its pods, which may get more labels than are known.
+    is_expected: bool,
     /// One for each set of labels and service account; never empty.
     pub(crate) pods: Vec<Compiled>,
     /// Whether its pods use the network of their nodes, so that no policy selects them.
@@ -76,6 +82,7 @@ impl<'a> Cluster<'a> {
             index,
             monitor,
             reach,
+            unseen: UnseenPods::new(index, &input.policies),
             members,
             rules,
             no_enforcer,
@@ -107,6 +114,59 @@ impl<'a> Cluster<'a> {
     /// Whether objects show a workload in the namespace.
     pub(crate) fn knows(&self, namespace: &str) -> bool {
         self.in_namespace(namespace).iter().any(|position| self.members[*position].has_object)
+    }
+
+    /// Whether the known workloads with these labels are all that have them. In files that holds only
+    /// for a selector that names a program or a workload.
+    pub(crate) fn shows_all(&self, pods: &PodSet) -> bool {
+        !self.input.completeness.is_of_files() || self.is_named_by(pods)
+    }
+
+    /// Whether a selector names a known program or workload, and not a group that others may join.
+    pub(crate) fn is_named_by(&self, pods: &PodSet) -> bool {
+        let labels = &pods.pods.labels;
+        let has_name = labels.iter().any(|(key, _)| NAMING_LABELS.contains(&key));
+        let is_named = |position: &usize| {
+            has_name || self.selector(*position).is_some_and(|own| labels.contains_all(&own.labels))
+        };
+        !labels.is_empty() && self.with_labels(pods).iter().any(is_named)
+    }
+
+    /// A policy of the subjects, if theirs deny each of them the ports with each peer in any case.
+    pub(crate) fn certain_denial(
+        &self,
+        direction: Direction,
+        (subjects, peers): (&[PossibleEnd], &[PossibleEnd]),
+        ports: &TransportSet,
+    ) -> Option<&Policy> {
+        let denials = subjects.iter().flat_map(|subject| {
+            peers.iter().map(move |peer| {
+                self.unseen.denial(&self.reach, Question { direction, subject, peer, ports })
+            })
+        });
+        denials.collect::<Option<Vec<_>>>()?.first().copied()
+    }
+
+    /// Whether a chart in the namespace brings policies that the files do not show.
+    pub(crate) fn lacks_policies_in(&self, namespace: &str) -> bool {
+        self.input.completeness.is_of_files()
+            && self.input.unseen.with_chart_policies.contains(namespace)
+    }
+
+    /// A pod that has only what a selector requires; `None` unless that names one namespace.
+    pub(crate) fn stand_in(&self, pods: &PodSet) -> Option<PossibleEnd> {
+        let listed =
+            pods.pods.requirements.iter().filter_map(|requirement| match &requirement.operator {
+                Operator::In(values) if values.len() == 1 => Some((&*requirement.key, &*values[0])),
+                Operator::In(_)
+                | Operator::NotIn(_)
+                | Operator::Exists
+                | Operator::DoesNotExist => None,
+            });
+        Some(
+            self.unseen
+                .pod(pods.only_namespace()?, pods.pods.labels.iter().chain(listed).collect()),
+        )
     }
 
     /// The workloads with the labels of `pods`, including those on the host's network.
@@ -199,6 +259,12 @@ impl Member<'_> {
         self.pods.iter().filter_map(|pod| pod.endpoint.as_pod())
     }
 
+    /// What is known about its pods; nothing if they use the host's network.
+    pub(crate) fn possible_ends(&self) -> impl Iterator<Item = PossibleEnd> {
+        let end = if self.is_expected { PossibleEnd::Partial } else { PossibleEnd::Known };
+        self.selectable().filter(|_| !self.is_host_network).cloned().map(end)
+    }
+
     /// Its name as `KIND/NAME`.
     pub(crate) fn short_name(&self) -> String {
         format!("{}/{}", self.id.kind.to_lowercase(), self.id.name)
@@ -228,8 +294,14 @@ fn members<'a>(input: &'a Input<'a>, reach: &Reachability) -> Vec<Member<'a>> {
             })
         });
         let pods = endpoints.into_iter().map(|endpoint| reach.prepare(endpoint)).collect();
-        let member =
-            Member { id: id.clone(), has_object, pods, is_host_network, resources: Vec::new() };
+        let member = Member {
+            id: id.clone(),
+            has_object,
+            is_expected: false,
+            pods,
+            is_host_network,
+            resources: Vec::new(),
+        };
         found.insert(id.clone(), member);
     };
     let pod = |pod: PodEndpoint| vec![Endpoint::Pod(index.with_traits(pod, None))];
@@ -261,6 +333,11 @@ fn members<'a>(input: &'a Input<'a>, reach: &Reachability) -> Vec<Member<'a>> {
                 let labels = labels.clone().into_iter().collect();
                 pod(PodEndpoint { labels, ..index.pod_in(&workload.namespace) })
             });
+        }
+    }
+    for (workload, _) in input.operands {
+        if let Some(member) = found.get_mut(workload) {
+            member.is_expected = true;
         }
     }
     for (workload, resource) in targets {

@@ -17,10 +17,12 @@ mod narrowing;
 mod rerouting;
 mod scope;
 mod unchecked;
+mod versions;
 
 use narrowing::Snapshot;
 use rerouting::UsedServices;
 use scope::Scope;
+pub use versions::compare_versions;
 
 /// What is known about a draft after it was applied.
 #[derive(Debug)]

@@ -1,4 +1,7 @@
-//! Runs the checks of the audit. A check reports only what the objects and the traffic prove.
+//! Runs the checks of the audit.
+//!
+//! A finding is medium or high only if it holds whatever the pods and addresses are that the objects
+//! do not show. Otherwise it is low, and says what it assumes.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +14,7 @@ use crate::report::{Check, Finding, ObjectName, Severity};
 use crate::rule::WrittenRule;
 use crate::traffic::Traffic;
 
+mod breadth;
 mod denied;
 mod egress;
 mod enforcement;
@@ -25,6 +29,9 @@ mod service_port;
 mod shadowed;
 mod unexpected_denials;
 mod usage;
+
+/// What a finding about the pods of a chart assumes, if its values turn on policies.
+const CHART_ASSUMPTION: &str = "assuming that no policy of a chart allows it";
 
 /// Collects the findings.
 struct Audit<'a> {
@@ -47,6 +54,7 @@ pub(crate) fn find<'a>(
     let mut audit = Audit { cluster, traffic, findings, notes, explained, misnumbered };
     unexpected_denials::check(&mut audit);
     enforcement::check(&mut audit);
+    breadth::check(&mut audit);
     selectors::check(&mut audit);
     identities::check(&mut audit);
     service_port::check(&mut audit);
@@ -179,6 +187,15 @@ impl<'a> Audit<'a> {
         let finding = self.add(kind, &rule.policy.object, texts);
         (finding.rule, finding.workloads) = (Some(rule.path.clone()), workloads);
         finding
+    }
+
+    /// Adds a low finding about a rule that may be right, so that other checks still judge it.
+    fn add_doubt(&mut self, check: Check, rule: &WrittenRule<'_>, texts: (String, String)) {
+        let was_explained = self.has_finding(rule);
+        self.add_for_rule((check, Severity::Low), rule, texts);
+        if !was_explained {
+            self.explained.remove(&(rule.policy.object.whole(), rule.path.clone()));
+        }
     }
 
     /// Removes the findings that depend on a policy with a variable.

@@ -48,6 +48,8 @@ pub struct Input<'a> {
     pub declared: &'a [DeclaredConnection],
     /// Those of which too little is known for a verdict.
     pub unchecked: &'a [netenf_analysis::unchecked::UncheckedConnection],
+    /// What the objects declare about pods that they do not show.
+    pub unseen: &'a netenf_analysis::unchecked::Unseen,
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
     /// The flags that name the recordings in a suggested command.
@@ -73,10 +75,19 @@ impl Input<'_> {
 pub enum Completeness {
     /// All namespaces and their pods.
     Cluster,
-    /// The namespaces in which there are workloads.
+    /// The pods that run in some namespaces.
     Namespaces,
-    /// Manifests with a role that may create pods, so that any namespace may get more.
+    /// Files, which never show all pods.
+    Manifests,
+    /// Files with a role that may create pods, so that any namespace is likely to get more.
     WithOperator,
+}
+
+impl Completeness {
+    /// Whether only files are known, and no running pods.
+    pub const fn is_of_files(self) -> bool {
+        matches!(self, Self::Manifests | Self::WithOperator)
+    }
 }
 
 /// What an object has besides its spec.

@@ -28,9 +28,9 @@ pub mod what_if;
 pub use input::{ACCEPT_ANNOTATION_PREFIX, Completeness, Input, Source};
 pub use markdown::{markdown, markdown_text};
 pub use report::{
-    Base, Check, Connection, Counts, Decision, Edge, EdgeState, Finding, Group, Listing,
-    NamespaceSummary, NextStep, Node, NodeKind, ObjectName, Overview, Posture, Postures, Severity,
-    Window,
+    Base, Change, Changes, Check, Connection, Counts, Decision, Edge, EdgeState, Finding, Group,
+    Listing, NamespaceSummary, NextStep, Node, NodeKind, NotJudged, ObjectName, Overview, Posture,
+    Postures, Releases, Severity, Window,
 };
 pub use sarif::sarif;
 
@@ -57,6 +57,7 @@ fn analyze(
     let (findings, notes) = findings::find(&cluster, &traffic);
     let mut overview = Overview {
         platform: cluster.index.describe_platform(),
+        releases: None,
         window: traffic.window,
         unread: input.unread.clone(),
         notes,

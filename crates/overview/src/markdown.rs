@@ -8,9 +8,14 @@ use crate::report::{Finding, Group, Listing, Overview};
 pub fn markdown(overview: &Overview, listing: Listing) -> String {
     let groups = overview.groups(listing);
     let mut text = format!(
-        "## Network policy audit\n\n**{}**\n",
+        "## Network policy audit\n\n{}**{}**\n",
+        overview.seen().map(|seen| format!("{seen}\n\n")).unwrap_or_default(),
         markdown_text(&overview.summary_of(&groups))
     );
+    for (title, lines) in overview.base.iter().flat_map(|base| base.changes.sections()) {
+        text.push_str(&format!("\n{}{}:\n\n", title[..1].to_uppercase(), &title[1..]));
+        text.extend(lines.iter().map(|line| format!("- {}\n", markdown_text(line))));
+    }
     if !overview.unread.is_empty() {
         text.push_str("\nThis could not be read or evaluated, so the rest may be wrong:\n\n");
         text.extend(overview.unread.iter().map(|line| format!("- {}\n", markdown_text(line))));

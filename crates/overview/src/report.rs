@@ -1,5 +1,6 @@
 //! The result of the analysis. Its fields are those of `-o json`.
 
+use netenf_learn::wording::pluralize;
 use netenf_policy::PolicyObject;
 use netenf_proposals::text::format_duration;
 use serde::Serialize;
@@ -9,7 +10,7 @@ mod environments;
 mod finding;
 mod group;
 
-pub use comparison::Base;
+pub use comparison::{Base, Change, Changes, NotJudged};
 pub use finding::{Check, Finding, Severity};
 pub use group::{Group, Listing};
 
@@ -19,6 +20,9 @@ pub struct Overview {
     /// The platform and the enforcer that the objects show.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub platform: Option<String>,
+    /// The releases in the files; `None` if only a cluster's objects were read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub releases: Option<Releases>,
     /// The time in which traffic was recorded; `None` without any.
     pub window: Option<Window>,
     /// What could not be read or evaluated, so that the rest may be wrong.
@@ -36,6 +40,22 @@ pub struct Overview {
     pub nodes: Vec<Node>,
     /// The connections between the nodes, sorted; empty in an audit.
     pub edges: Vec<Edge>,
+}
+
+/// How many charts and remote sources the files install.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
+pub struct Releases {
+    /// All of them.
+    pub total: usize,
+    /// Those whose objects were read.
+    pub rendered: usize,
+}
+
+impl std::ops::AddAssign for Releases {
+    fn add_assign(&mut self, other: Self) {
+        self.total += other.total;
+        self.rendered += other.rendered;
+    }
 }
 
 /// A time in which traffic was recorded.
@@ -259,6 +279,22 @@ impl Overview {
         self.findings.iter().filter(|finding| finding.accepted.is_none())
     }
 
+    /// How much of what the files deploy was seen, such as `seen: 3 workloads, and 1 of 4 releases`.
+    pub fn seen(&self) -> Option<String> {
+        let Releases { total, rendered } = self.releases?;
+        let workloads = pluralize(
+            self.namespaces.iter().map(|namespace| namespace.workloads).sum(),
+            "workload",
+        );
+        Some(match total {
+            0 => format!("seen: {workloads}"),
+            _ => format!(
+                "seen: {workloads}, and the pods of {rendered} of {}",
+                pluralize(total, "release")
+            ),
+        })
+    }
+
     /// The number of findings by severity, such as `3 findings: 1 high, 2 low; 1 accepted`.
     pub fn findings_summary(&self) -> String {
         let open = self.open_findings().count();
@@ -276,8 +312,11 @@ impl Overview {
         if open < self.findings.len() {
             text.push_str(&format!("; {} accepted", self.findings.len() - open));
         }
-        if let Some(Base { fixed, unchanged }) = &self.base {
+        if let Some(Base { fixed, unchanged, changes }) = &self.base {
             text.push_str(&format!("; {} fixed, {} unchanged", fixed.len(), unchanged.len()));
+            for (title, lines) in changes.sections() {
+                text.push_str(&format!("; {} {title}", lines.len()));
+            }
         }
         if !self.unread.is_empty() {
             text.push_str("; the audit is incomplete");

@@ -12,6 +12,9 @@ use netenf_policy::{
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
+/// The port on which most API servers listen.
+pub(crate) const API_SERVER_PORT: u16 = 6443;
+
 /// A rule of an object. Those of network plugins and meshes can become several in the model.
 #[derive(Debug)]
 pub(crate) struct WrittenRule<'a> {

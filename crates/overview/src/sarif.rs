@@ -17,8 +17,12 @@ pub fn sarif(overview: &Overview, mut line_of: impl FnMut(&Finding) -> Option<us
         json!({"id": check.name(), "shortDescription": text, "fullDescription": text, "help": {"text": help}})
     });
     let unread = overview.unread.iter().map(|text| ("error", text));
+    let sections = overview.base.iter().flat_map(|base| base.changes.sections());
+    let changes: Vec<String> = sections
+        .flat_map(|(title, lines)| lines.into_iter().map(move |line| format!("{title}: {line}")))
+        .collect();
     let notifications: Vec<Value> = unread
-        .chain(overview.notes.iter().map(|text| ("note", text)))
+        .chain(changes.iter().chain(&overview.notes).map(|text| ("note", text)))
         .map(|(level, text)| json!({"level": level, "message": {"text": plain(text)}}))
         .collect();
     let results: Vec<Value> =

@@ -1,5 +1,9 @@
 //! Audits each environment of a repository by itself, and joins the results.
 
+use std::collections::BTreeSet;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::path::PathBuf;
+
 use netenf_overview::Overview;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
@@ -29,7 +33,19 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
     };
     let (mut results, mut is_complete, mut unknown_namespace) = (Vec::new(), true, None);
     for name in &names {
-        let inventory = read(&args.input.in_environment(*name))?;
+        let mut inventory = read(&args.input.in_environment(*name))?;
+        let mut before = Vec::new();
+        if let Some(base) = &base {
+            for own in names_in_base([&environments(base)?, &all], *name) {
+                before.push((
+                    own.clone().unwrap_or_default(),
+                    read(&base.in_environment(own.as_ref()))?,
+                ));
+            }
+        }
+        if let [(_, only)] = &before[..] {
+            inventory.prune(only)?;
+        }
         let mut overview = match inventory.analyze(netenf_overview::audit) {
             Ok(overview) => overview,
             Err(error) => {
@@ -37,12 +53,14 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
                 continue;
             }
         };
-        if let Some(base) = &base {
-            overview.compare_with(audit_before([&environments(base)?, &all], *name, |name| {
-                read(&base.in_environment(name))
-            })?);
+        if base.is_some() {
+            compare(&mut overview, &inventory, &before, args);
         }
-        is_complete &= inventory.is_complete();
+        // What the base lacks too is no fault of the change.
+        let is_as_before = overview.unread.is_empty()
+            && inventory.has_all_rights()
+            && before.iter().any(|(_, old)| !old.is_complete());
+        is_complete &= is_as_before || inventory.is_complete();
         if names.len() == 1 {
             // The process ends soon, and freeing thousands of objects takes long.
             std::mem::forget(inventory);
@@ -56,29 +74,91 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
     }
 }
 
-/// The findings of the base in the environment of this name. A new name is compared with those that are gone.
-fn audit_before(
-    [all, current]: [&[String]; 2],
-    name: Option<&String>,
-    read: impl Fn(Option<&String>) -> Result<Inventory, CommandError>,
-) -> Result<Overview, CommandError> {
-    let audit =
-        |name| read(name).map(|base| base.evaluate(&base.policies(), netenf_overview::audit));
-    if all.is_empty()
-        || name.is_some_and(|name| {
-            all.contains(name)
-                || (!current.contains(name)
-                    && all.iter().any(|own| own.split('+').any(|word| word == name)))
-        })
-    {
-        return audit(name);
+/// The environments of the base for the one of this name. A new name is compared with those that are gone.
+fn names_in_base([all, current]: [&[String]; 2], name: Option<&String>) -> Vec<Option<String>> {
+    let is_known = |name: &String| {
+        all.contains(name)
+            || (!current.contains(name)
+                && all.iter().any(|own| own.split('+').any(|word| word == name)))
+    };
+    if all.is_empty() || name.is_some_and(is_known) {
+        return vec![name.cloned()];
     }
-    let results: Result<Vec<_>, CommandError> = all
-        .iter()
-        .filter(|name| !current.contains(name))
-        .map(|name| Ok((name.clone(), audit(Some(name))?)))
-        .collect();
-    Ok(Overview::of_environments(results?))
+    all.iter().filter(|name| !current.contains(name)).cloned().map(Some).collect()
+}
+
+/// Leaves in `overview` what the change adds to the environments `before`.
+fn compare(
+    overview: &mut Overview,
+    inventory: &Inventory,
+    before: &[(String, Inventory)],
+    args: &Args,
+) {
+    let audit = |base: &Inventory| Overview {
+        releases: Some(base.releases),
+        ..base.evaluate(&base.policies(), netenf_overview::audit)
+    };
+    let old = match before {
+        [(_, only)] => audit(only),
+        _ => Overview::of_environments(
+            before.iter().map(|(name, base)| (name.clone(), audit(base))).collect(),
+        ),
+    };
+    // An environment that is renamed keeps most of its policies.
+    let former =
+        before.iter().map(|(_, base)| base).max_by_key(|base| inventory.overlap_with(base));
+    if former.is_none() {
+        overview.notes.push("not compared: the policies of an environment that is new".to_owned());
+    }
+    let changes = former.map(|base| inventory.changes_since(base)).unwrap_or_default();
+    let places = args.base.iter().chain(&args.input.filename);
+    let mut places: Vec<String> =
+        places.map(|place| place.to_string_lossy().trim_end_matches('/').to_owned()).collect();
+    // `.base` begins with `.`.
+    places.sort_by_key(|place| std::cmp::Reverse(place.len()));
+    overview.compare_with(old, changes, |message| {
+        format!("{} {}", without_place(message, &places), content_hash(message))
+    });
+}
+
+/// A hash of the file or folder that a message begins with. What a change has touched must be readable.
+fn content_hash(message: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    let mut open = Vec::from_iter(
+        message
+            .split([',', ':'])
+            .next()
+            .map(|path| PathBuf::from(path.trim_end_matches(" (rendered)"))),
+    );
+    while let Some(path) = open.pop() {
+        if let Ok(entries) = path.read_dir() {
+            // A link may lead in a circle, and the base may be in a hidden folder.
+            let entries = entries
+                .flatten()
+                .filter(|entry| !entry.file_name().to_string_lossy().starts_with('.'));
+            open.extend(
+                entries
+                    .map(|entry| entry.path())
+                    .filter(|path| !path.is_symlink())
+                    .collect::<BTreeSet<_>>(),
+            );
+        } else if path.is_file() {
+            std::fs::read(path).ok().hash(&mut hasher);
+        }
+    }
+    hasher.finish()
+}
+
+/// A message without the places of both versions.
+fn without_place(message: &str, places: &[String]) -> String {
+    let words = message.split_whitespace().map(|word| {
+        let rests = places.iter().filter_map(|place| word.strip_prefix(place));
+        let rest = rests
+            .into_iter()
+            .find(|rest| rest.is_empty() || rest.starts_with(['/', ',', ':', ';']));
+        rest.unwrap_or(word).trim_start_matches('/')
+    });
+    words.collect::<Vec<_>>().join(" ")
 }
 
 /// Adds the command that renders, if the error asks for that.

@@ -14,13 +14,17 @@ const MAX_ENTRIES: usize = 8;
 pub(super) fn text(overview: &Overview, listing: Listing) -> String {
     let (max_lines, limit) =
         if listing == Listing::All { (usize::MAX, usize::MAX) } else { (MAX_LINES, MAX_ENTRIES) };
-    let mut parts = Vec::from_iter(overview.platform.as_ref().map(|platform| line("", platform)));
+    let head = overview.seen().into_iter().chain(overview.platform.clone());
+    let mut parts = vec![head.map(|text| line("", &text)).collect::<String>()];
     if !overview.unread.is_empty() {
         let title = colored(31, "Not read or not evaluated, so the rest may be wrong:");
         parts.push(format!("{title}\n{}", list("  ", &overview.unread, limit)));
     }
     match &overview.base {
         Some(base) => {
+            for (title, lines) in base.changes.sections() {
+                parts.push(format!("{title}:\n{}", list("  ", &lines, limit)));
+            }
             let fixed = base
                 .fixed
                 .iter()

@@ -172,10 +172,28 @@ pub(crate) fn report_applications(derivation: &Derivation<'_>) {
         )));
     }
     let options = &derivation.options;
+    let closed =
+        list_some(derivation.closed_servers().map(|id| EdgeEnd::Workload(id.clone())), MAX_MINOR);
+    if !closed.is_empty() && options.default_deny.directions().contains(&Direction::Ingress) {
+        report(&escaped(&format!(
+            "question: who calls {closed} from outside the application? Nobody may; answer under from in a NetworkIntent, with namespace/NAME:PORT or all-pods:PORT"
+        )));
+    }
     if derivation.applications.is_empty()
         || !options.default_deny.directions().contains(&Direction::Egress)
     {
         return;
+    }
+    for application in &derivation.applications {
+        if application.has_created_pods
+            && application.is_namespace()
+            && !derivation.created_pods_have_internet(application)
+        {
+            report(&escaped(&format!(
+                "note: the pods that {}/{} may create reach only their namespace and DNS; --internet all includes them",
+                application.namespace, application.name
+            )));
+        }
     }
     let candidates = match list_some(derivation.internet_candidates(), MAX_MINOR) {
         names if names.is_empty() => names,

@@ -19,10 +19,10 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEndpoint;
 use netenf_loader::ClusterObjects;
 use netenf_loader::object_source;
-use netenf_objects::diagnostic::Effect;
+use netenf_objects::diagnostic::{Effect, Subject};
 use netenf_objects::object::Kind;
 use netenf_objects::{Diagnostic, Object};
-use netenf_overview::{Completeness, Input, Overview, Source};
+use netenf_overview::{Completeness, Input, Overview, Releases, Source};
 use netenf_policy::{Peer, Policy, PolicyObject, Rule};
 use netenf_store::Severity;
 
@@ -34,6 +34,7 @@ use crate::wiring::FlowInput;
 use crate::wiring::recording::Recording;
 use crate::wiring::session::Session;
 
+mod base;
 mod draft;
 mod editing;
 
@@ -66,6 +67,9 @@ pub(crate) struct Inventory {
     declared: Declared,
     declarations: Option<Declarations>,
     unrendered: BTreeSet<String>,
+    pub(crate) releases: Releases,
+    /// The policies of `-f`, `-k` and `--chart`.
+    given: BTreeSet<PolicyObject>,
     files: BTreeMap<PolicyObject, Source>,
     namespace_files: BTreeMap<String, String>,
     /// What of the store could not be read.
@@ -101,9 +105,11 @@ impl Inventory {
         objects.origins = Some(Vec::new());
         objects.declarations = Some(Declarations::new(namespace));
         objects.load(input.request(&with_store))?;
-        let unrendered = objects.unrendered_namespaces();
-        notes.append(&mut objects.notes);
-        notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
+        let (unrendered, releases) = (objects.unrendered_namespaces(), objects.releases());
+        let given = &objects.policies[objects.policies_of_state..];
+        let given =
+            given.iter().filter_map(|object| Some(object_source::origin(object)?.0)).collect();
+        notes.extend(take_notes(&mut objects));
         let mut diagnostics = mem::take(&mut objects.diagnostics);
         diagnostics.extend(objects.policy_diagnostics());
         let ClusterObjects {
@@ -115,9 +121,6 @@ impl Inventory {
             namespace_files,
             ..
         } = objects;
-        notes.extend(index.missing_owners().iter().map(|kind| {
-            format!("the objects lack the {kind} of some pods, so a workload may be listed twice")
-        }));
         let declared = declarations
             .as_ref()
             .map(|declarations| declarations.to_declared(&index))
@@ -177,6 +180,8 @@ impl Inventory {
             declared,
             declarations,
             unrendered,
+            releases,
+            given,
             unread,
             notes,
         })
@@ -208,7 +213,21 @@ impl Inventory {
                 finding.file = self.namespace_files.get(&finding.object.name).cloned();
             }
         }
+        let gaps = loaded
+            .diagnostics
+            .iter()
+            .filter(|problem| self.is_expected_gap(problem.subject.as_deref()));
+        let gaps: BTreeSet<_> = gaps.filter_map(Diagnostic::object).collect();
+        if !gaps.is_empty() {
+            overview.notes.push(format!(
+                "not checked: the rules for Services that the files do not show, in {}",
+                output::list_some(gaps, 3)
+            ));
+        }
         overview.notes.extend_from_slice(&self.notes);
+        if !self.input.filename.is_empty() || !self.input.state.rendered.is_empty() {
+            overview.releases = Some(self.releases);
+        }
         // The process ends soon, and freeing thousands of policies takes a tenth of its time.
         mem::forget(loaded);
         Ok(overview)
@@ -224,8 +243,12 @@ impl Inventory {
         for Diagnostic { location, message, subject } in
             loaded.diagnostics.iter().cloned().chain(equal_priorities(&loaded.index))
         {
+            if self.is_expected_gap(subject.as_deref()) {
+                continue;
+            }
             match subject.filter(|subject| {
-                subject.effect != Effect::Other && self.files.contains_key(&subject.object)
+                !matches!(subject.effect, Effect::LacksService | Effect::Other)
+                    && self.files.contains_key(&subject.object)
             }) {
                 Some(subject) => idle.push((*subject, message)),
                 None => unread.push(format!("{location}: {message}")),
@@ -245,6 +268,7 @@ impl Inventory {
             idle,
             unread,
             unchecked: &self.declared.unchecked,
+            unseen: &self.declared.unseen,
             edges: &self.traffic.edges,
             timeline: &self.traffic.timeline,
             has_all_edges: self.traffic.is_complete,
@@ -277,6 +301,12 @@ impl Inventory {
                 output::peers(&Rule::accept(Some(vec![peer.clone()]), None)).concat()
             },
         })
+    }
+
+    /// Whether the problem is a Service that files lack, as they lack those of all remote charts.
+    fn is_expected_gap(&self, subject: Option<&Subject>) -> bool {
+        subject.is_some_and(|subject| subject.effect == Effect::LacksService)
+            && self.completeness().is_of_files()
     }
 
     /// Fails if `-n` names a namespace that no object has, since nothing would be found in it.
@@ -326,18 +356,23 @@ impl Inventory {
     }
 
     fn completeness(&self) -> Completeness {
-        let (index, has_pods) = (&self.sources.index, self.sources.index.has_kind(&Kind::Pod));
+        let index = &self.sources.index;
+        // A repository may have a Pod or a Node among its manifests, but not their addresses.
+        let is_state = self.global.cluster.is_some()
+            || !self.input.state.cluster_state.is_empty()
+            || !index.current_addresses().is_empty();
+        let has_pods = is_state && index.has_kind(&Kind::Pod);
         let is_whole = self.global.cluster.is_some()
-            || index.nodes().next().is_some()
+            || (is_state && index.nodes().next().is_some())
             || (has_pods && index.has_objects_in("kube-system"));
         if is_whole && !self.sources.is_incomplete {
             Completeness::Cluster
-        } else if !has_pods
-            && (self.sources.is_incomplete || self.sources.policies.iter().any(may_create_pods))
-        {
+        } else if has_pods {
+            Completeness::Namespaces
+        } else if self.sources.is_incomplete || self.sources.policies.iter().any(may_create_pods) {
             Completeness::WithOperator
         } else {
-            Completeness::Namespaces
+            Completeness::Manifests
         }
     }
 }
@@ -389,6 +424,17 @@ pub(crate) fn report_unread() -> Exit {
     Exit::Failed
 }
 
+/// What is missing or doubtful among the objects.
+fn take_notes(objects: &mut ClusterObjects) -> Vec<String> {
+    let mut notes = Vec::from_iter(generated(&objects.policies));
+    notes.append(&mut objects.notes);
+    notes.extend(repeated(&objects.policies[objects.policies_of_state..]));
+    notes.extend(objects.index.missing_owners().iter().map(|kind| {
+        format!("the objects lack the {kind} of some pods, so a workload may be listed twice")
+    }));
+    notes
+}
+
 /// A note for each policy that is given more than once.
 fn repeated(policies: &[Object]) -> BTreeSet<String> {
     let mut seen = BTreeSet::new();
@@ -400,6 +446,15 @@ fn repeated(policies: &[Object]) -> BTreeSet<String> {
     repeated
         .map(|object| format!("{object} is given more than once; only the last counts"))
         .collect()
+}
+
+/// A note about the objects from which a controller creates policies.
+fn generated(objects: &[Object]) -> Option<String> {
+    let names: BTreeSet<_> =
+        objects.iter().filter_map(object_source::generator_of_policies).collect();
+    (!names.is_empty()).then(|| {
+        format!("not evaluated unless they are among the objects: the policies that are created from {}", output::list_some(names, 3))
+    })
 }
 
 /// Our policies in monitor mode, and Calico's staged ones.

@@ -7,6 +7,8 @@ use crate::draft::denied_network;
 use crate::map::MAILER;
 
 const DNS: &str = "{to: [{namespaceSelector: {}, podSelector: {matchLabels: {k8s-app: kube-dns}}}], ports: [{port: 53, protocol: UDP}, {port: 53}]}";
+const HTTP: &str = "{to: [{ipBlock: {cidr: 0.0.0.0/0}}], ports: [{port: 80}]}";
+const CLOUD_NODE: &str = "---\n{apiVersion: v1, kind: Node, metadata: {name: a, labels: {topology.kubernetes.io/region: eu-west-1}}}\n";
 const MONITORING: &str =
     "namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}";
 
@@ -142,7 +144,8 @@ fn host_pods() -> String {
     calico("ingress: [{action: Deny, source: {nets: ['2000::/3']}}, {action: Allow, source: {nets: ['::/0']}}]"),
     &["low allows-everything other spec.ingress[1]"]
 )]
-#[case::everything_out(egress("api", &["{}"]), &["medium allows-everything api spec.egress[0]"])]
+#[case::everything_out(egress("api", &["{}"]), &["low allows-everything api spec.egress[0]"])]
+#[case::everything_beside_a_narrow_rule(egress("api", &[DNS, "{}"]), &["medium allows-everything api spec.egress[1]", "low shadowed api spec.egress[0]"])]
 #[case::one_port_for_everyone(ingress("api", &["{ports: [{port: 8080}]}"]), &[])]
 #[case::shadowed_by_a_later_rule(
     ingress("api", &[&from("web", 8080), "{from: [{podSelector: {}}], ports: [{port: 8000, endPort: 9000}]}"]),
@@ -203,9 +206,10 @@ fn host_pods() -> String {
 #[case::no_egress_at_all(egress("web", &[]), &[])]
 #[case::one_sided(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("api", 5432)]), &["medium one-sided web spec.egress[1]"])]
 #[case::both_sides(egress("web", &[DNS, &to("db", 5432)]) + &ingress("db", &[&from("web", 5432)]), &[])]
-#[case::metadata(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0}}], ports: [{port: 80}]}"]), &["medium metadata web spec.egress[1]"])]
+#[case::metadata_in_a_cloud(egress("web", &[DNS, HTTP]) + CLOUD_NODE, &["medium metadata web spec.egress[1]"])]
+#[case::metadata_elsewhere(egress("web", &[DNS, HTTP]), &["low metadata web spec.egress[1]"])]
 #[case::metadata_after_another_denial(
-    calico("egress: [{action: Deny, destination: {nets: [192.0.2.0/24]}}, {action: Allow}]"),
+    calico("egress: [{action: Deny, destination: {nets: [192.0.2.0/24]}}, {action: Allow}]") + CLOUD_NODE,
     &["medium metadata other spec.egress[1]", "low allows-everything other spec.egress[1]"]
 )]
 #[case::metadata_excepted(egress("web", &[DNS, "{to: [{ipBlock: {cidr: 0.0.0.0/0, except: [169.254.0.0/16]}}]}"]), &[])]
@@ -234,9 +238,9 @@ fn finds_mistakes_and_nothing_else(#[case] objects: String, #[case] expected: &[
 
 #[rstest]
 #[case::no_workloads("", "gone", &[])]
-#[case::manifests("-f manifests", "gone", &["medium no-pod gone"])]
+#[case::manifests("-f manifests", "gone", &["low no-pod gone"])]
 #[case::an_operator("-f manifests -f role.yaml", "gone", &[])]
-#[case::a_typing_error_beside_an_operator("-f manifests -f role.yaml", "apii", &["medium no-pod apii"])]
+#[case::a_typing_error_beside_an_operator("-f manifests -f role.yaml", "apii", &["low no-pod apii"])]
 fn a_selector_is_judged_only_if_its_pods_would_be_known(
     #[case] files: &str,
     #[case] app: &str,

@@ -3,6 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::findings;
+
+mod removal;
+
 use crate::environment::Environment;
 
 const PROJECTS: [&str; 10] = [

@@ -5,7 +5,10 @@ use serde_json::Value;
 
 use crate::environment::{Environment, Run};
 
+mod remote_charts;
 mod rendering;
+
+pub(super) use rendering::render;
 
 const WEB: &str = "{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {selector: {matchLabels: {app: web}}, template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main}]}}}}";
 
@@ -38,7 +41,7 @@ fn repository(files: &str) -> Environment {
 }
 
 /// The exit code, and each namespace with its environment and how many of its workloads are protected.
-fn summary(run: &Run) -> String {
+pub(super) fn summary(run: &Run) -> String {
     let audit: Value = serde_json::from_str(&run.stdout).unwrap_or_default();
     let namespaces = audit["namespaces"].as_array().into_iter().flatten().map(|namespace| {
         let environment =

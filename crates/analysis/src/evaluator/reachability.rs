@@ -39,6 +39,7 @@ mod pairs;
 pub mod side;
 mod trust_domain;
 mod unknown;
+pub mod unseen;
 
 pub use answer::{Answer, Outcome};
 pub use applying::{ApplyingPolicies, ApplyingPolicy, Isolation};

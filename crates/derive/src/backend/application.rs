@@ -35,7 +35,8 @@ pub(super) fn objects(
             },
         );
         let directions = derivation.options.default_deny.directions().iter();
-        let inside = directions.flat_map(|direction| inside(application, *direction, dns.as_ref()));
+        let inside = directions
+            .flat_map(|direction| inside(derivation, application, *direction, dns.as_ref()));
         for mut object in
             inside.chain(own().filter_map(|policy| boundary(derivation, policy, language)))
         {
@@ -47,7 +48,12 @@ pub(super) fn objects(
 }
 
 /// These are NetworkPolicies for every enforcer, since promoted workloads leave only those.
-fn inside(application: &Application, direction: Direction, dns: Option<&Policy<'_>>) -> Vec<Value> {
+fn inside(
+    derivation: &Derivation<'_>,
+    application: &Application,
+    direction: Direction,
+    dns: Option<&Policy<'_>>,
+) -> Vec<Value> {
     let Application { namespace, selectors, .. } = application;
     let services = application.services.iter().filter(|_| direction == Direction::Egress);
     let peers: Vec<_> = selectors
@@ -57,7 +63,10 @@ fn inside(application: &Application, direction: Direction, dns: Option<&Policy<'
         .collect();
     let dns =
         dns.filter(|policy| policy.direction == direction).into_iter().flat_map(Policy::rules);
-    let rules: Vec<_> = peers.iter().map(on_all_ports).chain(dns).collect();
+    let mut rules: Vec<_> = peers.iter().map(on_all_ports).chain(dns).collect();
+    if direction == Direction::Egress && derivation.created_pods_have_internet(application) {
+        rules.push(on_all_ports(&Target::Internet));
+    }
     let objects = (1..).zip(selectors).map(|(number, pods)| {
         let suffix = if number > 1 { format!("-{number}") } else { String::new() };
         let spec = policy_spec(Language::NetworkPolicy, pods, direction, &rules);

@@ -30,17 +30,22 @@ impl Compiler<'_, '_> {
         evidence: &Evidence,
         finding: Finding,
     ) {
-        match own {
-            EdgeEnd::Workload(id) if self.inventory.workloads[id].document.is_test() => {
-                self.findings.insert(finding);
-            }
-            EdgeEnd::Workload(id) if self.inventory.workloads[id].is_managed => {
+        let workload =
+            if let EdgeEnd::Workload(id) = own { self.inventory.workloads.get(id) } else { None };
+        match workload.filter(|workload| workload.is_managed && !workload.document.is_test()) {
+            Some(workload) => {
                 // No flag can accept it, so it is no hint.
                 let confidence = evidence.confidence.min(Confidence::Name);
                 let evidence = Evidence { confidence, ..evidence.clone() };
-                self.gaps.push(Gap { workload: id.clone(), peer, port, evidence, finding });
+                self.gaps.push(Gap {
+                    workload: workload.id.clone(),
+                    peer,
+                    port,
+                    evidence,
+                    finding,
+                });
             }
-            _ => drop(self.findings.insert(finding)),
+            None => drop(self.findings.insert(finding)),
         }
     }
 
@@ -56,7 +61,9 @@ impl Compiler<'_, '_> {
             format!("{} names a Service that is unknown ({})", evidence.matched, evidence.place());
         let finding = Finding::new(FindingKind::Dangling, source, message)
             .about(&evidence.matched, "add its manifest or the cluster's objects, or an intent");
-        self.add_gap(source, Unknown::Host(host.to_owned()), port, evidence, finding);
+        let server = Unknown::Host(host.to_owned());
+        self.add_unseen(source, EdgeEnd::Unknown(server.clone()), port, evidence);
+        self.add_gap(source, server, port, evidence, finding);
     }
 
     /// The namespaces of the workloads that may create pods.
@@ -109,7 +116,7 @@ impl Compiler<'_, '_> {
     fn is_within_application(&self, gap: &Gap) -> bool {
         let is_whole = self.is_one_application(&gap.workload.namespace);
         match &gap.peer {
-            Unknown::Clients => !self.applications.is_empty(),
+            Unknown::Clients | Unknown::Replicas => !self.applications.is_empty(),
             Unknown::CreatedPods | Unknown::Unrendered(_) => is_whole,
             // A short name resolves in the pod's own namespace. A key may hold any address.
             Unknown::Host(name) => {
@@ -162,6 +169,7 @@ impl Compiler<'_, '_> {
         let mut intended = self.intended(&own);
         let is_declared = match gap.peer {
             Unknown::Clients => return false,
+            Unknown::Replicas => intended.any(|(server, _)| *server == own || server.is_group()),
             Unknown::CreatedPods => intended.any(|(server, _)| {
                 *server == EdgeEnd::AllPods
                     || matches!(server, EdgeEnd::Workload(id) if &*id.kind == "NetworkIntent")

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::Derivation;
 use crate::application::Application;
-use crate::edge::Edge;
+use crate::edge::{Edge, Rule};
 use crate::options::Scope;
 use crate::peer::{EdgeEnd, WorkloadId, describe};
 use crate::workload::Workload;
@@ -26,6 +26,29 @@ impl Derivation<'_> {
         let edges =
             self.edges.iter().filter(|edge| is_to_public_host(edge) && !self.is_of_test(edge));
         edges.filter(|edge| !self.has_internet(&edge.source)).map(|edge| &edge.source).collect()
+    }
+
+    /// Whether the pods that an application creates may reach the internet. They have no names, so
+    /// only `all` includes them.
+    pub fn created_pods_have_internet(&self, application: &Application) -> bool {
+        application.has_created_pods
+            && application.is_namespace()
+            && self.options.internet.iter().any(|name| name == "all")
+    }
+
+    /// The workloads that a Service offers, and that no client outside their application may call. A
+    /// scraper is no such client.
+    pub fn closed_servers(&self) -> impl Iterator<Item = &WorkloadId> {
+        let crossing = self.edges.iter().filter(|edge| {
+            !self.applications.is_empty()
+                && !edge.is_dns()
+                && self.is_accepted(edge)
+                && !edge.has_rule(Rule::Scrape)
+                && !self.needs_no_boundary_rule(edge)
+        });
+        let called: BTreeSet<&EdgeEnd> = crossing.map(|edge| &edge.destination).collect();
+        let servers = self.applications.iter().flat_map(|application| &application.servers);
+        servers.filter(move |id| !called.contains(&EdgeEnd::Workload((*id).clone())))
     }
 
     /// An entry of [`Options::internet`](crate::Options::internet) that names no workload.

@@ -81,9 +81,10 @@ pub(super) fn add_setting<'a>(
             alias.clone_into(&mut address.host);
         }
         let key = Key::new(&address.key);
-        evidence.may_be_unused = reader.siblings.iter().any(|other| {
-            other.text.eq_ignore_ascii_case("false") && Key::new(&other.key).is_switch_of(&key)
-        });
+        evidence.may_be_unused = is_handed_on(setting, &address)
+            || reader.siblings.iter().any(|other| {
+                other.text.eq_ignore_ascii_case("false") && Key::new(&other.key).is_switch_of(&key)
+            });
         address.sibling_port = address.sibling_port.or_else(|| sibling_port(reader.siblings, &key));
         if address.host == NODE_HOST {
             node::add(compiler, reader, setting, &address, evidence);
@@ -103,12 +104,12 @@ pub(super) fn mark_shared(compiler: &mut Compiler<'_, '_>) {
         })
     };
     let mut readers: BTreeMap<_, BTreeSet<EdgeEnd>> = BTreeMap::new();
-    for ((client, ..), evidence) in &compiler.edges {
+    for ((client, ..), evidence) in compiler.edges.iter().chain(&compiler.unseen_calls) {
         for place in evidence.iter().filter_map(place) {
             readers.entry(place).or_default().insert(client.clone());
         }
     }
-    for all in compiler.edges.values_mut() {
+    for all in compiler.edges.values_mut().chain(compiler.unseen_calls.values_mut()) {
         let marked = std::mem::take(all).into_iter().map(|evidence| {
             let count = place(&evidence).map(|place| readers[&place].len());
             Evidence { shared_by: count.filter(|count| *count > 1), ..evidence }
@@ -182,7 +183,7 @@ pub(super) fn all_texts<'a>(document: &'a Document, path: &str, value: &Value) -
     }
 }
 
-fn dialed_addresses(setting: &Setting<'_>) -> Vec<Address> {
+pub(super) fn dialed_addresses(setting: &Setting<'_>) -> Vec<Address> {
     let key = Key::new(&setting.key);
     if key.is_not_dialed() {
         return Vec::new();
@@ -206,7 +207,7 @@ fn dialed_addresses(setting: &Setting<'_>) -> Vec<Address> {
 }
 
 /// Of a Secret's value, it has only the host and the port.
-fn evidence(setting: &Setting<'_>, address: &Address) -> Evidence {
+pub(super) fn evidence(setting: &Setting<'_>, address: &Address) -> Evidence {
     let (key, matched) = if setting.is_secret() {
         (&setting.key, Address { scheme: None, ..address.clone() }.describe())
     } else {
@@ -273,6 +274,9 @@ fn add_address<'a>(
                 // A workload often reads its public address only to write links.
                 && !compiler.public_hosts.contains(address.host.as_str())
                 && (key.is_certainly_address() || address.port.is_some() || is_cloned(setting, &key));
+            if compiler.public_hosts.contains(address.host.as_str()) && is_named && !key.is_link() {
+                compiler.own_host_clients.insert((workload.id.clone(), address.host.clone()));
+            }
             add_outside(
                 compiler,
                 &source,
@@ -308,6 +312,24 @@ fn add_address<'a>(
         }
         Host::Outside(_) | Host::UnknownService | Host::Other => {}
     }
+}
+
+/// Whether a script has the address as data for a program, as in `vault write path url=ADDRESS`. A
+/// flag or a variable would configure the program itself.
+fn is_handed_on(setting: &Setting<'_>, address: &Address) -> bool {
+    let is_command = [".command", ".args"].iter().any(|field| setting.path.contains(field));
+    let key = &address.key;
+    // `host=` belongs to a connection string.
+    let is_data =
+        key.contains(|letter: char| letter.is_ascii_lowercase()) && address.scheme.is_some();
+    // What a script ends with by `exec` is the container's own program.
+    let is_argument = |line: &str| {
+        let mut words = line.split_whitespace();
+        !words.clone().any(|word| word == "exec")
+            && words.nth(1).is_some()
+            && words.any(|word| word.starts_with(&format!("{key}=")))
+    };
+    is_command && is_data && setting.text.lines().any(is_argument)
 }
 
 /// Whether the value is a Git repository, or a command that clones one.

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::compiler::Compiler;
 use crate::edge::{Confidence, Evidence, Rule};
+use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
 use crate::key::Key;
-use crate::peer::EdgeEnd;
+use crate::peer::{EdgeEnd, Unknown};
 use crate::port::Port;
 use crate::service::Service;
 use crate::setting::Setting;
@@ -26,8 +27,21 @@ pub(super) fn add<'a>(compiler: &mut Compiler<'a, '_>, workload: &Workload<'a>) 
     let note =
         if spec["replicas"].as_u64().unwrap_or(1) > 1 { "" } else { crate::edge::IF_SCALED_UP };
     let evidence = Evidence::new(Rule::Replicas, workload.document, "spec.replicas").matching(note);
-    for port in ports(workload, service) {
-        compiler.add(&own, &own, Some(port), &evidence);
+    let own_ports = ports(workload, service);
+    for port in &own_ports {
+        compiler.add(&own, &own, Some(*port), &evidence);
+    }
+    // A variable or an argument may have named the port.
+    let mut following = compiler.edges.range((own.clone(), own.clone(), None)..);
+    let lacks_ports = own_ports.is_empty()
+        && following.next().is_none_or(|((client, server, _), _)| [client, server] != [&own; 2]);
+    if lacks_ports && note.is_empty() {
+        let message = "it declares no port, so its replicas cannot reach each other";
+        let finding = Finding::new(FindingKind::Undeclared, &own, message).about(
+            Unknown::Replicas.name(),
+            "if they need to, declare the port in the container or in an intent; otherwise add replicas to ignore",
+        );
+        compiler.add_gap(&own, Unknown::Replicas, None, &evidence, finding);
     }
     let sets = inventory.workloads_in(namespace).filter(|other| other.id.kind == workload.id.kind);
     for other in sets.filter(|other| is_same_program(workload, other)) {

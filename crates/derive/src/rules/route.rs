@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use netenf_api::Direction;
 use serde_json::Value;
 
 use super::ingress_controller;
@@ -9,7 +10,7 @@ use crate::address;
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
 use crate::peer::EdgeEnd;
@@ -79,6 +80,26 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
             }
             add_hosts(compiler, client, route);
         }
+    }
+}
+
+/// Reports the calls to a host of the routes. The internet, which a boundary can open, has neither
+/// the controller's pods nor a private address.
+pub(super) fn report_own_hosts(compiler: &mut Compiler<'_, '_>) {
+    if !compiler.options.default_deny.directions().contains(&Direction::Egress) {
+        return;
+    }
+    for (client, host) in std::mem::take(&mut compiler.own_host_clients) {
+        if !compiler.inventory.workloads[&client].is_managed
+            || compiler.ignored.contains(&(client.clone(), host.clone()))
+        {
+            continue;
+        }
+        let message = format!(
+            "it names {host}, which the application's own route serves; a call is blocked if it ends at the ingress controller's pods or at a private address"
+        );
+        let finding = Finding::new(FindingKind::Undeclared, EdgeEnd::Workload(client), message);
+        compiler.findings.insert(finding.about(host, "if it calls that host, add ingress or the address to its intent; then add the host to ignore"));
     }
 }
 

@@ -108,6 +108,13 @@ const SETTING_KINDS: [&str; 24] = [
     "User",
 ];
 
+/// The namespace into which an object installs workloads; `None` for other kinds, or if it may be any.
+pub(crate) fn target_namespace(document: &Document) -> Option<&str> {
+    let installer =
+        INSTALLERS.iter().find(|installer| document.is(installer.group, installer.kind))?;
+    installer.target(document)
+}
+
 /// Reports these objects, and returns the namespaces that must not get default-deny.
 pub(super) fn report(compiler: &mut Compiler<'_, '_>) -> BTreeSet<Arc<str>> {
     let inventory = compiler.inventory;
@@ -192,7 +199,11 @@ const CHART_LABELS: [&str; 5] = [
 ];
 
 /// Whether the manifests have workloads with the name of the object's release.
-fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&str>) -> bool {
+pub(super) fn is_rendered(
+    inventory: &Inventory<'_>,
+    document: &Document,
+    target: Option<&str>,
+) -> bool {
     let given =
         ["spec.releaseName", "spec.source.helm.releaseName"].map(|path| document.value.text(path));
     // Flux puts the target namespace before the name.
@@ -208,7 +219,10 @@ fn is_rendered(inventory: &Inventory<'_>, document: &Document, target: Option<&s
             && target.is_none_or(|namespace| *workload.id.namespace == *namespace)
             && values.any(|value| names.contains(&Some(value)))
     };
-    inventory.workloads.values().any(is_own)
+    match target {
+        Some(namespace) => inventory.workloads_in(&namespace.into()).any(is_own),
+        None => inventory.workloads.values().any(is_own),
+    }
 }
 
 /// Reports where default-deny would block pods that nothing describes.

@@ -34,29 +34,63 @@ pub(super) fn render(
 ) -> Result<Vec<Manifest>, String> {
     let copy = tempfile::tempdir().map_err(|error| error.to_string())?;
     Copier { tree, unseen, open: Vec::new() }.copy(folder, &copy.path().join("chart"))?;
-    let mut helm = Command::new("helm");
-    helm.env("HELM_PLUGINS", copy.path().join("plugins")).args([
-        "template",
-        "--skip-tests",
-        &format!("--namespace={namespace}"),
-    ]);
     let files = release.files.iter().map(|file| tree.text(&tree.resolve(folder, file)?));
-    for (number, text) in files.chain(release.values.iter().cloned().map(Ok)).enumerate() {
-        write_file(&copy.path().join(format!("values-{number}")), text?)?;
-        helm.arg(format!("--values=values-{number}"));
-    }
-    helm.args(release.parameters.iter().map(|parameter| format!("--set={parameter}")));
-    let text =
-        format!("\n{}", run_quietly(helm.args(["--", &release.name, "./chart"]), copy.path())?);
+    let text = template(copy.path(), (release, namespace), files.collect::<Result<_, _>>()?, &[])?;
     let manifests = text.split("\n---\n# Source: ").skip(1).filter_map(|part| {
         let (source, objects) = part.split_once('\n')?;
         let template = source.split_once('/').and_then(|(_, path)| tree.resolve(folder, path).ok());
-        Some(Manifest {
-            file: tree.shown(&template.unwrap_or_else(|| folder.join(CHART))),
-            rendered: Some(format!("{objects}\n")),
-        })
+        let file = tree.shown(&template.unwrap_or_else(|| folder.join(CHART)));
+        Some(Manifest::new(file, Some(format!("{objects}\n"))))
     });
     Ok(manifests.collect())
+}
+
+/// The objects of a chart that was downloaded.
+pub(super) fn render_archive(
+    tree: &Tree<'_>,
+    archive: &Path,
+    (release, namespace): (&Release, &str),
+) -> Result<String, String> {
+    let copy = tempfile::tempdir().map_err(|error| error.to_string())?;
+    std::fs::copy(archive, copy.path().join("chart")).map_err(|error| error.to_string())?;
+    let files = release.files.iter().map(|file| {
+        // Those that were found in the repository are absolute.
+        if file.is_relative() {
+            return Err(format!("its values in {} are not in the repository", file.display()));
+        }
+        tree.text(&tree.resolve(&tree.root, file)?)
+    });
+    // The schema may refer to URLs.
+    template(
+        copy.path(),
+        (release, namespace),
+        files.collect::<Result<_, _>>()?,
+        &["--skip-schema-validation"],
+    )
+}
+
+/// Helm without its plugins, which could be run for a URL or as a post-renderer.
+pub(super) fn helm(temporary: &Path) -> Command {
+    let mut helm = Command::new("helm");
+    helm.env("HELM_PLUGINS", temporary.join("plugins"));
+    helm
+}
+
+/// Renders `chart` in `folder`. `files` has the texts of the release's files.
+fn template(
+    folder: &Path,
+    (release, namespace): (&Release, &str),
+    files: Vec<String>,
+    flags: &[&str],
+) -> Result<String, String> {
+    let mut helm = helm(folder);
+    helm.args(["template", "--skip-tests", &format!("--namespace={namespace}")]).args(flags);
+    for (number, text) in files.into_iter().chain(release.values.iter().cloned()).enumerate() {
+        write_file(&folder.join(format!("values-{number}")), text)?;
+        helm.arg(format!("--values=values-{number}"));
+    }
+    helm.args(release.parameters.iter().map(|parameter| format!("--set={parameter}")));
+    Ok(format!("\n{}", run_quietly(helm.args(["--", &release.name, "./chart"]), folder)?))
 }
 
 /// The folders of the repository that a chart depends on.

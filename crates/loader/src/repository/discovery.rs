@@ -11,6 +11,7 @@ use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::Part;
 use super::reader::{Family, Reader};
+use super::remote_chart::Fetcher;
 use super::tree::{Tree, kustomization_file};
 use crate::error::LoadError;
 use crate::template::CHART;
@@ -37,7 +38,7 @@ struct Candidate {
 
 pub(super) fn discover(
     tree: &Tree<'_>,
-    may_render: bool,
+    (may_render, fetcher): (bool, Option<&Fetcher>),
     namespace: &str,
 ) -> Result<Found, LoadError> {
     let (mut candidates, mut used) = kustomizations(tree);
@@ -49,6 +50,7 @@ pub(super) fn discover(
     let reader = Reader {
         tree,
         may_render,
+        fetcher,
         namespace,
         has_choice: candidates.len() > 1 || !tree.kustomizations.is_empty(),
     };

@@ -2,12 +2,13 @@
 //!
 //! A source counts as this repository if its path exists here.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
 
 use super::application_set;
 use super::chart::Release;
+use super::remote_chart::RemoteChart;
 use super::tree::{Tree, items, kustomization_file};
 use crate::template::CHART;
 
@@ -28,6 +29,10 @@ pub(super) struct Target {
     pub(super) name: String,
     /// `None` if it is not in the repository.
     pub(super) folder: Option<PathBuf>,
+    /// Whether the folder was found only from another start than the top of the repository.
+    pub(super) is_guessed: bool,
+    /// The chart, if it is in a repository of charts.
+    pub(super) remote_chart: Option<RemoteChart>,
     pub(super) method: Method,
     /// The namespace of objects that name none.
     pub(super) namespace: Option<String>,
@@ -53,14 +58,18 @@ pub(super) enum Method {
     Chart(Release),
 }
 
-/// What an object deploys; nothing for other kinds. `namespace` is its own.
-pub(super) fn targets(tree: &Tree<'_>, object: &Value, namespace: &str) -> Vec<Target> {
+/// What an object deploys; nothing for other kinds. `namespace` and `file` are its own.
+pub(super) fn targets(
+    tree: &Tree<'_>,
+    object: &Value,
+    (namespace, file): (&str, &Path),
+) -> Vec<Target> {
     let group = object["apiVersion"].as_str().and_then(|version| version.split('/').next());
     let named =
         Target { name: text(&object["metadata"]["name"]).unwrap_or_default(), ..Target::default() };
     match group.zip(object["kind"].as_str()) {
         Some(("kustomize.toolkit.fluxcd.io", "Kustomization")) => {
-            vec![of_kustomization(tree, &object["spec"], named)]
+            vec![of_kustomization(tree, &object["spec"], file, named)]
         }
         Some(("helm.toolkit.fluxcd.io", "HelmRelease")) => {
             vec![of_release(tree, &object["spec"], namespace, named)]
@@ -74,11 +83,58 @@ pub(super) fn targets(tree: &Tree<'_>, object: &Value, namespace: &str) -> Vec<T
     }
 }
 
-fn of_kustomization(tree: &Tree<'_>, spec: &Value, named: Target) -> Target {
+/// An Application in `namespace` for a remote chart, with all its values inside. These declare calls, also
+/// if they are in files or an `ApplicationSet` has filled them in.
+pub(super) fn with_values(tree: &Tree<'_>, target: &Target, namespace: &str) -> Option<Value> {
+    let Method::Chart(release) = &target.method else { return None };
+    let files = release
+        .files
+        .iter()
+        .filter(|file| file.is_absolute())
+        .filter_map(|file| tree.text(&tree.resolve(&tree.root, file).ok()?).ok());
+    let mut values = json!({});
+    for text in files.chain(release.values.iter().cloned()) {
+        merge(&mut values, serde_saphyr::from_str(&text).unwrap_or_default());
+    }
+    let parameters = release.parameters.iter().filter_map(|parameter| parameter.split_once('='));
+    let parameters: Vec<_> =
+        parameters.map(|(name, value)| json!({"name": name, "value": value})).collect();
+    Some(json!({
+        "apiVersion": "argoproj.io/v1alpha1",
+        "kind": "Application",
+        "metadata": {"name": target.name, "namespace": namespace},
+        "spec": {"destination": {"namespace": target.namespace}, "source": {"helm": {"values": values, "parameters": parameters}}},
+    }))
+}
+
+/// Adds later values as Helm does.
+fn merge(values: &mut Value, later: Value) {
+    match (values, later) {
+        (Value::Object(fields), Value::Object(later)) => {
+            for (key, value) in later {
+                merge(fields.entry(key).or_insert(Value::Null), value);
+            }
+        }
+        (_, Value::Null) => {}
+        (values, later) => *values = later,
+    }
+}
+
+fn of_kustomization(tree: &Tree<'_>, spec: &Value, file: &Path, named: Target) -> Target {
     let path = spec["path"].as_str().unwrap_or_default();
     let is_own = !is_top(path) || spec["sourceRef"]["name"] == "flux-system";
+    let found = tree.find(path).filter(|_| is_own);
+    // An artifact may be made of a subfolder. Another Git repository may have a path like one of ours.
+    let may_be_subfolder =
+        spec["sourceRef"]["kind"] != "GitRepository" || spec["sourceRef"]["name"] == "flux-system";
+    let guessed = if found.is_none() && may_be_subfolder && !is_top(path) {
+        tree.find_near(file, path)
+    } else {
+        None
+    };
     Target {
-        folder: tree.find(path).filter(|_| is_own),
+        is_guessed: guessed.is_some(),
+        folder: found.or(guessed),
         method: overlay(spec, &spec["targetNamespace"]),
         namespace: text(&spec["targetNamespace"]),
         cluster: text(&spec["kubeConfig"]["secretRef"]["name"]),
@@ -100,6 +156,7 @@ fn of_release(tree: &Tree<'_>, spec: &Value, namespace: &str, named: Target) -> 
             values: Vec::from_iter(spec.get("values").map(Value::to_string)),
             parameters: Vec::new(),
         }),
+        remote_chart: RemoteChart::of_flux(spec, namespace),
         namespace: target.or(Some(namespace.to_owned())),
         lacks_values: ["valuesFrom", "postRenderers"]
             .iter()
@@ -133,7 +190,11 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
                 .as_str()
                 .filter(|_| is_complete && source["chart"].is_null() && source["plugin"].is_null());
             let folder = path.filter(|path| !is_top(path)).and_then(|path| tree.find(path));
+            let remote_chart = RemoteChart::of_argo(source).filter(|_| is_complete);
             let method = match &folder {
+                None if remote_chart.is_some() => {
+                    Method::Chart(release(tree, &tree.root, &source["helm"], &name))
+                }
                 Some(folder) if folder.join(CHART).is_file() => {
                     Method::Chart(release(tree, folder, &source["helm"], &name))
                 }
@@ -145,6 +206,7 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
             Target {
                 name: name.clone(),
                 folder,
+                remote_chart,
                 method,
                 namespace: namespace.clone(),
                 cluster: cluster.clone(),
@@ -154,7 +216,7 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
     targets.collect()
 }
 
-fn release(tree: &Tree<'_>, folder: &std::path::Path, helm: &Value, application: &str) -> Release {
+fn release(tree: &Tree<'_>, folder: &Path, helm: &Value, application: &str) -> Release {
     let files = items(&helm["valueFiles"]).iter().filter_map(Value::as_str).map(|file| {
         // `/PATH` and `$SOURCE/PATH` begin at the top of a repository.
         let from_top = file.split_once('/').filter(|_| file.starts_with(['/', '$']));

@@ -90,6 +90,7 @@ impl Build {
             let origin =
                 annotation.and_then(|line| self.origin(line.trim().strip_prefix("path: ")?));
             Manifest {
+                namespace: None,
                 file: tree.shown(origin.unwrap_or(folder)),
                 rendered: Some(format!("{object}\n")),
             }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use netenf_objects::Object;
+use netenf_overview::Releases;
 
 /// The objects of a part, and what is unknown about it.
 #[derive(Debug, Default)]
@@ -19,6 +20,14 @@ pub(crate) struct Part {
     pub(super) unseen: BTreeSet<String>,
     /// The namespaces that may get pods from that.
     pub(crate) unrendered: BTreeSet<String>,
+    /// Whether it has failed or has remote resources, so that no object shows what is missing.
+    pub(super) lacks_pods: bool,
+    /// Its releases of Flux and Argo CD.
+    pub(crate) releases: Releases,
+    /// The Applications of its remote charts that are not rendered, with the values of their files inside.
+    pub(crate) applications: Vec<serde_json::Value>,
+    /// What was guessed or could not be fetched.
+    pub(super) notes: BTreeSet<String>,
     /// Its objects of Flux and Argo CD whose effect is in other parts or in `unrendered`, as `KIND/NAME`.
     pub(super) followed: BTreeSet<String>,
     /// The folders and objects through which it is reached.
@@ -39,12 +48,29 @@ pub(crate) struct Manifest {
     /// Its path, from the folder that the user wrote.
     pub(crate) file: PathBuf,
     pub(super) rendered: Option<String>,
+    /// For the objects of a remote chart, the namespace of its release.
+    pub(super) namespace: Option<String>,
+}
+
+impl Manifest {
+    pub(super) const fn new(file: PathBuf, rendered: Option<String>) -> Self {
+        Self { file, rendered, namespace: None }
+    }
 }
 
 impl Part {
-    /// Whether all that this object of Flux or Argo CD deploys is in other parts.
-    pub(crate) fn has_rendered(&self, kind: &str, name: &str) -> bool {
-        self.followed.contains(&format!("{kind}/{name}")) && self.unseen.is_empty()
+    /// The namespace of the objects in one of its manifests that name none.
+    pub(crate) fn namespace_of<'a>(&'a self, manifest: &'a Manifest) -> Option<&'a str> {
+        manifest.namespace.as_deref().or(self.namespace.as_deref())
+    }
+
+    /// Whether all that this object of Flux or Argo CD deploys is in `parts`.
+    pub(crate) fn has_rendered(&self, (kind, name): (&str, &str), parts: &[&Self]) -> bool {
+        self.followed.contains(&format!("{kind}/{name}"))
+            && !self.unseen.contains(&format!("{kind} {name}"))
+            && !parts
+                .iter()
+                .any(|part| part.lacks_pods && part.route.iter().any(|step| step == name))
     }
 
     /// Whether it is one of its objects of Flux and Argo CD.

@@ -5,12 +5,14 @@ use std::path::{Path, PathBuf};
 
 use glob::Pattern;
 use netenf_learn::name::short_hash;
+use netenf_overview::Releases;
 use serde_json::{Value, json};
 
 use super::chart;
 use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::{Manifest, Part};
+use super::remote_chart::Fetcher;
 use super::tree::{Tree, documents, kustomization_file};
 use super::variables::{Settings, Variables};
 use crate::error::LoadError;
@@ -22,6 +24,8 @@ const MAX_REPEATS: usize = 2;
 pub(super) struct Reader<'a> {
     pub(super) tree: &'a Tree<'a>,
     pub(super) may_render: bool,
+    /// Set if remote charts may be downloaded.
+    pub(super) fetcher: Option<&'a Fetcher>,
     /// The namespace where nothing names one.
     pub(super) namespace: &'a str,
     /// Whether there may be alternatives. Otherwise most files need no parsing here.
@@ -85,6 +89,10 @@ impl Reader<'_> {
     ) -> Result<BTreeSet<PathBuf>, LoadError> {
         let tree = self.tree;
         (part.folder, part.namespace) = (tree.shown(folder), target.namespace.clone());
+        if target.is_guessed {
+            let (name, folder) = (&target.name, part.folder.display());
+            part.notes.insert(format!("guessed: the Kustomization {name} deploys {folder}, since its path is not at the top"));
+        }
         if target.lacks_values {
             part.unseen.insert(format!("the valuesFrom and postRenderers of {}", target.name));
         }
@@ -138,10 +146,7 @@ impl Reader<'_> {
     fn unchanged(&self, files: &[PathBuf]) -> Vec<Manifest> {
         files
             .iter()
-            .map(|file| Manifest {
-                file: self.tree.shown(file),
-                rendered: self.tree.replacement(file),
-            })
+            .map(|file| Manifest::new(self.tree.shown(file), self.tree.replacement(file)))
             .collect()
     }
 
@@ -200,6 +205,7 @@ impl Reader<'_> {
         let lacks_pods = !part.unseen.is_empty() || part.failure.is_some();
         let (mut manifests, mut next) = (std::mem::take(&mut part.manifests), Vec::new());
         let mut namespaces = BTreeSet::from([default.to_owned()]);
+        let mut of_charts = Vec::new();
         for manifest in &mut manifests {
             let Some(text) = self.substitute(manifest, variables.as_ref()) else { continue };
             let is_needed = self.has_choice
@@ -207,7 +213,14 @@ impl Reader<'_> {
                 || gitops::GROUPS.iter().any(|group| text.contains(group));
             for object in documents(if is_needed { &text } else { "" }) {
                 let namespace = object["metadata"]["namespace"].as_str().unwrap_or(default);
-                let targets = gitops::targets(self.tree, &object, namespace);
+                let targets = gitops::targets(self.tree, &object, (namespace, &manifest.file));
+                let mut missing = Vec::new();
+                for remote in targets.iter().filter(|target| target.folder.is_none()) {
+                    match self.render_remote(remote, &manifest.file, part) {
+                        Some(rendered) => of_charts.push(rendered),
+                        None => missing.push(remote),
+                    }
+                }
                 // Overlays of one base may differ only in a prefix of the names.
                 if is_first && has_pods(&object) {
                     part.claims.insert(format!("{namespace} {}", manifest.file.display()), None);
@@ -225,7 +238,14 @@ impl Reader<'_> {
                         })
                         .or_insert_with(|| object["data"].clone());
                 }
-                note(part, &object, namespace, &targets);
+                if object["kind"] != "HelmRelease" {
+                    part.applications.extend(
+                        missing
+                            .iter()
+                            .filter_map(|remote| gitops::with_values(self.tree, remote, namespace)),
+                    );
+                }
+                note(part, &object, namespace, (&targets, &missing));
                 namespaces.insert(namespace.to_owned());
                 next.extend(targets.into_iter().filter(|target| target.folder.is_some()));
             }
@@ -233,8 +253,36 @@ impl Reader<'_> {
         if lacks_pods {
             part.unrendered.extend(namespaces);
         }
-        part.manifests = manifests;
+        manifests.append(&mut of_charts);
+        (part.manifests, part.lacks_pods) = (manifests, lacks_pods);
         next
+    }
+
+    /// The objects of a remote chart that a release in `file` installs, if charts may be fetched.
+    fn render_remote(&self, target: &Target, file: &Path, part: &mut Part) -> Option<Manifest> {
+        let (fetcher, remote) = self.fetcher.zip(target.remote_chart.as_ref())?;
+        let Method::Chart(release) = &target.method else { return None };
+        let namespace = target.namespace.as_deref().unwrap_or(self.namespace);
+        let text = fetcher
+            .fetch(remote, file)
+            .and_then(|archive| chart::render_archive(self.tree, &archive, (release, namespace)));
+        let name = &target.name;
+        match text {
+            Ok(text) => {
+                if target.lacks_values {
+                    part.unseen.insert(format!("the valuesFrom and postRenderers of {name}"));
+                }
+                Some(Manifest {
+                    file: file.to_owned(),
+                    rendered: Some(text),
+                    namespace: Some(namespace.to_owned()),
+                })
+            }
+            Err(problem) => {
+                part.notes.insert(format!("not fetched: the chart of {name}: {problem}"));
+                None
+            }
+        }
     }
 
     /// Returns the text. One that cannot be read is left to the reader of the objects.
@@ -247,7 +295,13 @@ impl Reader<'_> {
     }
 }
 
-fn note(part: &mut Part, object: &Value, namespace: &str, targets: &[Target]) {
+/// `missing` has those of the object's `targets` that are not rendered.
+fn note(
+    part: &mut Part,
+    object: &Value,
+    namespace: &str,
+    (targets, missing): (&[Target], &[&Target]),
+) {
     let [kind, name] = [&object["kind"], &object["metadata"]["name"]]
         .map(|field| field.as_str().unwrap_or_default());
     let claim = format!("{namespace}/{kind}/{name} {}", object["apiVersion"]);
@@ -256,7 +310,13 @@ fn note(part: &mut Part, object: &Value, namespace: &str, targets: &[Target]) {
     } else if kind.ends_with("Policy") || !targets.is_empty() {
         part.claims.insert(claim, Some(short_hash(&object["spec"].to_string())));
     }
-    for remote in targets.iter().filter(|target| target.folder.is_none()) {
+    if kind != "Kustomization" {
+        let is_release =
+            |target: &&Target| target.folder.is_none() || matches!(target.method, Method::Chart(_));
+        let total = targets.iter().filter(is_release).count();
+        part.releases += Releases { total, rendered: total - missing.len() };
+    }
+    for remote in missing {
         part.unseen.insert(format!("{kind} {name}"));
         part.unrendered.extend(remote.namespace.clone());
     }

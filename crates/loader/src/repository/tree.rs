@@ -19,6 +19,18 @@ const CHART_FOLDERS: [&str; 6] = ["charts", "ci", "crds", "files", "templates", 
 /// The folders of a chart that have a file of values for each environment.
 pub(super) const VALUES_FOLDERS: [&str; 4] = ["env", "environments", "envs", "values"];
 
+/// The endings of the API groups with workloads or policies.
+const KNOWN_GROUPS: [&str; 8] = [
+    "argoproj.io",
+    "cilium.io",
+    "fluxcd.io",
+    "istio.io",
+    "k8s.aws",
+    "k8s.io",
+    "kubewarden.io",
+    "projectcalico.org",
+];
+
 /// The most bytes of a file that is rendered. Loose files have no limit.
 const MAX_TEXT: u64 = 64 << 20;
 
@@ -215,6 +227,16 @@ impl<'a> Tree<'a> {
         self.tops().find_map(|top| self.resolve(top, name.trim_start_matches('/')).ok())
     }
 
+    /// The folder that a path means if the source begins in a folder above `file`, the nearest first.
+    pub(super) fn find_near(&self, file: &Path, name: &str) -> Option<PathBuf> {
+        let file = real_path(file)?;
+        let mut starts =
+            file.ancestors().skip(1).take_while(|folder| folder.starts_with(&self.root));
+        starts.find_map(|start| {
+            self.resolve(start, name.trim_start_matches('/')).ok().filter(|found| found.is_dir())
+        })
+    }
+
     /// The folders at which such a path may begin, the nearest first.
     pub(super) fn tops(&self) -> impl Iterator<Item = &Path> {
         self.root.ancestors().take_while(|folder| folder.starts_with(&self.top))
@@ -296,6 +318,26 @@ fn is_object(document: &Value) -> bool {
     let count = fields
         .filter(|name| ["apiversion", "kind", "metadata", "spec", "items"].contains(&&**name))
         .count();
+    // Other tools have files with an apiVersion of their own, and no kind.
+    let is_foreign = |(group, _): (&str, &str)| {
+        group.contains('.') && !KNOWN_GROUPS.iter().any(|known| group.ends_with(known))
+    };
+    let has_kind = document
+        .as_object()
+        .into_iter()
+        .flatten()
+        .any(|(name, _)| name.eq_ignore_ascii_case("kind"));
+    let has_selector =
+        ["podSelector", "endpointSelector"].iter().any(|field| !document["spec"][field].is_null());
+    if !has_kind
+        && !has_selector
+        && document["apiVersion"]
+            .as_str()
+            .and_then(|version| version.split_once('/'))
+            .is_some_and(is_foreign)
+    {
+        return false;
+    }
     count >= 2 || document["kind"].as_str().is_some_and(|kind| kind.ends_with("Policy"))
 }
 

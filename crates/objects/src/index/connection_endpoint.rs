@@ -195,13 +195,26 @@ impl Index {
         if is_matched { addresses.to_vec() } else { Vec::new() }
     }
 
+    /// Whether IP blocks match pods. They do unless the network plugin is known to differ.
+    pub fn matches_pods_by_address(&self) -> bool {
+        self.address_matching
+            .map_or_else(|| self.translation().matches_by_address("pods"), |matching| matching.pods)
+    }
+
     /// Those of a pod's addresses that policies match.
     pub(super) fn matched_pod_addresses(&self, addresses: &[IpAddr]) -> Vec<IpAddr> {
-        let is_matched = self.address_matching.map_or_else(
-            || self.translation().matches_by_address("pods"),
-            |matching| matching.pods,
-        );
-        if is_matched { addresses.to_vec() } else { Vec::new() }
+        if self.matches_pods_by_address() { addresses.to_vec() } else { Vec::new() }
+    }
+
+    /// Whether the Namespace itself is among the objects, so that its labels are known.
+    pub fn has_namespace_object(&self, namespace: &str) -> bool {
+        self.namespaces.contains_key(namespace)
+    }
+
+    /// The selector of a Service; `None` if there is no such Service, or it has none.
+    pub fn selector_of_service(&self, namespace: &str, name: &str) -> Option<&Labels> {
+        let service = self.services.get(&(namespace.into(), name.into()))?;
+        Some(&service.selector).filter(|selector| !selector.is_empty())
     }
 
     /// Whether the namespace or an object in it is known.

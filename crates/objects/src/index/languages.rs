@@ -414,8 +414,10 @@ impl Lookup for Index {
     }
 
     fn has_services(&self, namespace: &str) -> bool {
-        let first = self.services.range((Arc::from(namespace), Arc::from(""))..).next();
-        first.is_some_and(|((own, _), _)| namespace.is_empty() || **own == *namespace)
+        let rest = self.services.range((Arc::from(namespace), Arc::from(""))..);
+        let mut own = rest.take_while(|((own, _), _)| namespace.is_empty() || **own == *namespace);
+        // Only those of a cluster have addresses. Beside those of files, a chart may bring others.
+        own.any(|(_, service)| !service.addresses.is_empty())
     }
 
     fn api_server_addresses(&self) -> Vec<(IpAddr, Option<Arc<str>>)> {

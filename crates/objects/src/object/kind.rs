@@ -114,8 +114,10 @@ impl Object {
             Self::Proposal(it) => &mut it.metadata,
             Self::Policy(it) => &mut it.metadata,
             Self::PolicyDocument(PolicyDocument { document, .. }) | Self::Other(document) => {
-                let is_namespaced = PolicyKind::of_document(document)
-                    .is_some_and(|kind| kind.scope() == Scope::Namespace);
+                let is_namespaced = match PolicyKind::of_document(document) {
+                    Some(kind) => kind.scope() == Scope::Namespace,
+                    None => seems_namespaced(document["kind"].as_str().unwrap_or_default()),
+                };
                 if let Some(metadata) = document
                     .get_mut("metadata")
                     .and_then(Value::as_object_mut)
@@ -161,4 +163,11 @@ impl Object {
 
 fn text<'a>(document: &'a Value, path: &str) -> &'a str {
     document.pointer(path).and_then(Value::as_str).unwrap_or_default()
+}
+
+/// Whether the name of a kind that we do not know suggests that its objects have a namespace.
+fn seems_namespaced(kind: &str) -> bool {
+    let is_global =
+        kind != "Cluster" && (kind.starts_with("Cluster") || kind.starts_with("Global"));
+    !is_global && !["Class", "Definition", "Policy"].iter().any(|end| kind.ends_with(end))
 }

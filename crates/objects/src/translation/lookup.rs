@@ -17,7 +17,7 @@ pub(crate) trait Lookup {
     fn running_plugin(&self) -> RunningPlugin;
     /// The Services with this namespace and name; an empty one stands for any.
     fn services_named(&self, namespace: &str, name: &str) -> Vec<ServiceView>;
-    /// Whether the objects have Services of this namespace, or of any if it is empty. Otherwise a
+    /// Whether the objects have a cluster's Services of this namespace, or of any if it is empty. Otherwise a
     /// missing one may exist.
     fn has_services(&self, namespace: &str) -> bool;
     /// The addresses of the API server, each with the name of its node if it has one.

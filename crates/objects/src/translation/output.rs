@@ -109,6 +109,15 @@ impl Findings {
         self.reports.push((problem, Effect::IdleNames, "the names match nothing"));
     }
 
+    /// Like [`Self::unknown`], for a Service that may exist.
+    pub(super) fn unknown_service(&mut self, problem: Problem) -> Condition {
+        let condition = self.unknown(problem);
+        if let Some((_, effect, _)) = self.reports.last_mut() {
+            *effect = Effect::LacksService;
+        }
+        condition
+    }
+
     /// Reports a peer that can select no pod.
     pub(super) fn report_idle_peer(&mut self, problem: Problem) {
         self.reports.push((problem, Effect::IdleRules, "the peer matches nothing"));

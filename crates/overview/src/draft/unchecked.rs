@@ -164,10 +164,12 @@ fn may_be_missing(
     let is_incomplete = match input.completeness {
         Completeness::Cluster => false,
         Completeness::WithOperator => true,
-        Completeness::Namespaces => set.only_namespace().is_none_or(|name| {
-            input.unrendered.contains(name)
-                || workloads.iter().all(|(id, _)| *id.namespace != *name)
-        }),
+        Completeness::Namespaces | Completeness::Manifests => {
+            set.only_namespace().is_none_or(|name| {
+                input.unrendered.contains(name)
+                    || workloads.iter().all(|(id, _)| *id.namespace != *name)
+            })
+        }
     };
     let mut pods = workloads.iter().flat_map(|(_, pods)| pods).filter_map(Endpoint::as_pod);
     is_incomplete && !pods.any(|pod| set.contains(pod.selectable()))

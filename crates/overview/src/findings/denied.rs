@@ -3,29 +3,33 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::preflight::{Certainty, Host};
-use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
+use netenf_analysis::reachability::unseen::{Assumption, PossibleEnd, Question};
 use netenf_learn::proposal::Peer as End;
 use netenf_learn::wording::pluralize;
 use netenf_learn::{ClusterLookup as _, PeerType};
+use netenf_policy::peer::PodLabels;
 use netenf_policy::{
-    Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, Peer, PolicyObject,
-    Rule, Transport,
+    Action, DecisionReason, Direction, Entity, ExplainedDecision, Layer, Peer, PodSet,
+    PolicyObject, Protocol, Rule, Transport, TransportSet, WrittenAs,
 };
 use netenf_proposals::lifecycle::peer::is_listed_peer;
 use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
 use super::Audit;
-use crate::cluster::{Cluster, Compiled, Verdict};
+use crate::cluster::{Cluster, Compiled};
 use crate::command::command;
 use crate::graph::connection::describe;
 use crate::lookups::is_cluster_lookup;
-use crate::posture::PUBLIC_IPV4;
 use crate::report::{Check, EdgeState, Severity};
-use crate::rule::{self, WrittenRule};
+use crate::rule::{self, API_SERVER_PORT, WrittenRule};
 use crate::traffic::Link;
 
 mod drops;
+mod unseen;
+
+/// What a finding assumes if the objects only suggest the connection.
+const CALL_ASSUMPTION: &str = "assuming that the call is made";
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, links) = (audit.cluster, &audit.traffic.links);
@@ -74,13 +78,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             pluralize(count, "denied connection")
         ));
     }
-    for connection in cluster.input.unchecked {
-        if (connection.kind, connection.direction)
-            == (UncheckedKind::Incomplete, Direction::Ingress)
-        {
-            check_port(audit, connection, &reported);
-        }
-    }
+    unseen::check(audit, &reported);
 }
 
 /// Whether a person has decided at one of its ends that the connection stays blocked.
@@ -110,10 +108,11 @@ fn address<'a>(link: &Link<'a>) -> Option<([usize; 2], &'a str)> {
     Some(([link.members[0]?, link.members[1]?], &declared.place))
 }
 
-/// The server of a call by name, and the place of that name.
+/// The server of a call by name, and the place of that name if several workloads may read it.
 fn setting<'a>(link: &Link<'a>) -> Option<(usize, &'a str)> {
     let declared = link.declared.filter(|declared| matches!(declared.host, Host::Names(..)))?;
-    Some((link.members[1]?, &declared.place))
+    let is_shared = ["configmap/", "secret/"].iter().any(|kind| declared.place.starts_with(kind));
+    Some((link.members[1].filter(|_| is_shared)?, &declared.place))
 }
 
 /// The finding `service-port` has the cause of the denials that such a rule should prevent.
@@ -150,9 +149,22 @@ fn check_link(
         return None;
     }
     let (severity, evidence) = match link.declared {
-        Some(declared) => {
-            (severity(declared.certainty).max(lowest), format!("declared in {}", declared.place))
-        }
+        Some(declared) if has_unseen_reader(cluster, link) => (
+            Severity::Low,
+            format!("declared in {}; assuming that it is not for another reader", declared.place),
+        ),
+        Some(declared) => match assumption(cluster, link) {
+            Some(assumed) => (
+                Severity::Low,
+                format!("declared in {}; assuming that {}", declared.place, assumed.text()),
+            ),
+            None => match severity(declared.certainty).max(lowest) {
+                Severity::Low => {
+                    (Severity::Low, format!("declared in {}; {CALL_ASSUMPTION}", declared.place))
+                }
+                severity => (severity, format!("declared in {}", declared.place)),
+            },
+        },
         // What gave no rule may be a scan.
         None => (
             if edge.is_learned { Severity::High } else { Severity::Medium },
@@ -200,48 +212,47 @@ fn fix(link: &Link<'_>, denying_rule: Option<&str>, target: &str) -> String {
     format!("add an {} rule for {target}", sides.join(" and an "))
 }
 
-/// Reports a connection whose client is unknown, if no client at all is allowed.
-fn check_port(
-    audit: &mut Audit<'_>,
-    connection: &UncheckedConnection,
-    reported: &Reported,
-) -> Option<()> {
-    let cluster = audit.cluster;
-    let position = cluster.position(&connection.workload)?;
-    let member = &cluster.members[position];
-    let transport @ (protocol, port) = connection.transport()?;
-    let may_allow = |pod: &Compiled| {
-        open_rules(cluster, Direction::Ingress, pod)
-            .any(|rule| connection.may_match(rule, &pod.endpoint))
-    };
-    let next = reported.range((Some(position), port, String::new())..).next();
-    if member.is_host_network
-        || !cluster.input.reports(Some(&member.id.namespace))
-        || member.pods.iter().any(may_allow)
-        || next.is_some_and(|(server, number, _)| (*server, *number) == (Some(position), port))
-    {
-        return None;
-    }
-    let stranger = cluster.reach.prepare(Endpoint::Address(PUBLIC_IPV4));
-    let Verdict::Denied(decision @ ExplainedDecision { reason: DecisionReason::Isolated(_), .. }) =
-        cluster.reach.decide(Direction::Ingress, (&member.pods[0], &stranger), transport)
+/// Whether the address may be for other pods that read it: a Service shows that they exist beside the
+/// client, the files lack them, and the server admits them.
+fn has_unseen_reader(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
+    let (Some((server, _)), Some(namespace)) = (setting(link), &link.edge.source.peer.namespace)
     else {
-        return None;
+        return false;
     };
-    let text = format!("no rule has the port of {}", connection.text);
-    let fix = format!(
-        "add an ingress rule for {} on {port}/{}",
-        cluster.names(&[position]),
-        protocol.name()
-    );
-    let kind = (Check::DeniedConnection, severity(connection.certainty));
-    let finding = audit.add(
-        kind,
-        cause(&decision, Direction::Ingress)?.0,
-        (format!("{text}; declared in {}", connection.place), fix),
-    );
-    (finding.workloads, finding.identity) = (vec![position], vec![text]);
-    Some(())
+    let is_unseen = |pods: &PodSet| {
+        let services = cluster.index.services().filter(|(own, _)| *own == &**namespace);
+        let mut selectors =
+            services.filter_map(|(own, name)| cluster.index.selector_of_service(own, name));
+        let pod = cluster.index.pod_in(namespace);
+        cluster.with_labels(pods).is_empty()
+            && selectors.any(|labels| pods.contains(PodLabels { labels, ..pod.selectable() }))
+    };
+    let mut peers = open_rules(cluster, Direction::Ingress, &cluster.members[server].pods[0])
+        .flat_map(|rule| &rule.peers);
+    cluster.input.completeness.is_of_files()
+        && peers.any(|peer| matches!(peer, Peer::Pods(pods) if is_unseen(pods)))
+}
+
+/// What the denials of a declared connection assume; `None` if one of them is certain.
+fn assumption(cluster: &Cluster<'_>, link: &Link<'_>) -> Option<Assumption> {
+    let ends = link.members.map(|position| match position {
+        Some(position) => cluster.members[position].possible_ends().next(),
+        None => Some(PossibleEnd::Outside),
+    });
+    let [Some(client), Some(server)] = &ends else { return None };
+    let ports = &mut TransportSet::default();
+    ports.insert(link.edge.protocol, link.edge.port..=link.edge.port);
+    let denials = link.verdict.denials().filter(|(_, side)| !side.is_staged);
+    let assumptions = denials.map(|(direction, side)| {
+        let DecisionReason::Isolated(policies) = &side.decision.reason else { return None };
+        let is_mesh = policies.first()?.written_as() == WrittenAs::AuthorizationPolicy;
+        let (subject, peer) = direction.subject_and_peer(client, server);
+        cluster.unseen.assumption(
+            if is_mesh { Layer::Mesh } else { Layer::Network },
+            Question { direction, subject, peer, ports },
+        )
+    });
+    assumptions.collect::<Option<Vec<_>>>()?.into_iter().next()
 }
 
 /// Whether a declared peer has no known address, and a rule for addresses may be meant for it.
@@ -261,9 +272,18 @@ fn may_have_its_address(cluster: &Cluster<'_>, link: &Link<'_>, direction: Direc
                 .transports(pod.endpoint.named_ports())
                 .contains(Transport::Port(edge.protocol, edge.port))
     };
-    let mut peers =
-        open_rules(cluster, direction, pod).filter(has_port).flat_map(|rule| &rule.peers);
-    !link.is_seen() && !is_known && peers.any(|peer| !matches!(peer, Peer::Pods(_)))
+    // On some platforms the API server is a pod.
+    let has_its_port = |rule: &Rule| {
+        is_api_server
+            && rule.ports.is_some()
+            && rule.transports(&[]).contains(Transport::Port(Protocol::Tcp, API_SERVER_PORT))
+    };
+    let mut rules = open_rules(cluster, direction, pod).filter(has_port);
+    !link.is_seen()
+        && !is_known
+        && rules.any(|rule| {
+            has_its_port(rule) || rule.peers.iter().any(|peer| !matches!(peer, Peer::Pods(_)))
+        })
 }
 
 /// The rules in force that accept or pass.

@@ -4,22 +4,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 
 use netenf_analysis::connection::dns::{DnsVerdict, accepting};
+use netenf_analysis::preflight::Host;
+use netenf_analysis::reachability::unseen::PossibleEnd;
 use netenf_learn::PeerType;
 use netenf_learn::wording::{list_some, pluralize};
 use netenf_policy::{
-    DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, PodEndpoint, Policy,
-    PolicyObject, Protocol, WrittenAs,
+    Condition, DecisionReason, Direction, Endpoint, ExplainedDecision, Layer, Peer, Policy,
+    PolicyObject, Protocol, Rule, Transport, TransportSet, WrittenAs,
 };
 
-use super::Audit;
-use crate::cluster::{Compiled, Verdict};
+use super::{Audit, CHART_ASSUMPTION};
+use crate::cluster::{Cluster, Compiled, Verdict};
 use crate::lookups::{caches, dns_rule, find_dns};
 use crate::posture::PUBLIC_IPV4;
 use crate::report::{Check, Severity};
-use crate::rule::{self, Breadth, WrittenRule, has_dns_port};
+use crate::rule::{self, API_SERVER_PORT, Breadth, WrittenRule, has_dns_port};
 
 /// Where AWS, Azure, Google Cloud and others give out the credentials of a node.
 const METADATA: IpAddr = IpAddr::V4(Ipv4Addr::new(169, 254, 169, 254));
+
+/// The label that a cloud gives to its nodes.
+const REGION: &str = "topology.kubernetes.io/region";
 
 pub(super) fn check(audit: &mut Audit<'_>) {
     let cluster = audit.cluster;
@@ -35,14 +40,19 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     check_metadata(audit, &pods);
 }
 
-/// A pod for each egress policy in a namespace whose workloads are not known.
+/// A pod for each egress policy whose pods are not known.
 fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
     let cluster = audit.cluster;
     let stand_in = |policy: &Policy| {
-        let namespace =
-            policy.subject.only_namespace().filter(|name| cluster.in_namespace(name).is_empty())?;
-        let labels = policy.subject.pods.labels.clone();
-        let pod = PodEndpoint { labels, ..cluster.index.pod_in(&namespace.into()) };
+        let is_unseen = if cluster.input.completeness.is_of_files() {
+            cluster.with_labels(&policy.subject).is_empty()
+        } else {
+            cluster.in_namespace(policy.subject.only_namespace()?).is_empty()
+        };
+        let PossibleEnd::Partial(pod) = cluster.stand_in(&policy.subject).filter(|_| is_unseen)?
+        else {
+            return None;
+        };
         Some(cluster.reach.prepare(Endpoint::Pod(cluster.index.with_traits(pod, None))))
     };
     let is_whole = cluster.input.completeness == crate::input::Completeness::Cluster;
@@ -56,19 +66,20 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
 fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     let cluster = audit.cluster;
     let dns = find_dns(cluster);
-    // A pod that stands in may have more labels, by which another policy allows DNS.
-    let allowing = audit
-        .policies()
-        .filter(|policy| accepting(policy).any(|rule| rule.ports.is_some() && has_dns_port(rule)));
-    let allowing: BTreeSet<Option<&str>> =
-        allowing.map(|policy| policy.object.namespace.as_deref()).collect();
     let mut found: BTreeMap<PolicyObject, Vec<usize>> = BTreeMap::new();
+    let mut with_names = BTreeSet::new();
     for (position, pod) in pods {
         let selecting = || cluster.reach.in_force(Direction::Egress, pod);
         let mut allowing_some = selecting().filter(|policy| accepting(policy).next().is_some());
-        let own = pod.endpoint.as_pod();
-        let has_other = position.is_none()
-            && (allowing.contains(&None) || allowing.contains(&own.map(|pod| &*pod.namespace)));
+        // A pod of a chart or an operator may have more labels, by which another policy allows DNS.
+        let end = match position {
+            Some(position) => cluster.members[*position].possible_ends().next(),
+            None => pod.endpoint.as_pod().cloned().map(PossibleEnd::Partial),
+        };
+        let has_other = matches!(end, Some(PossibleEnd::Partial(_)))
+            && end.iter().flat_map(|end| cluster.unseen.possible_policies(end)).any(|policy| {
+                !policy.selects(&pod.endpoint) && accepting(policy).any(has_dns_port)
+            });
         // Pods that may not connect anywhere need no names.
         if has_other || selecting().all(|policy| accepting(policy).next().is_none()) {
             continue;
@@ -81,30 +92,46 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
                 .map(|policy| policy.object.whole()),
         };
         if let Some(object) = object {
+            if selecting().flat_map(|policy| accepting(policy)).any(suggests_names) {
+                with_names.insert(object.clone());
+            }
             found.entry(object).or_default().extend(position);
         }
     }
     let api_clients = if found.is_empty() { BTreeSet::new() } else { api_only_clients(audit) };
+    let by_name = cluster
+        .input
+        .declared
+        .iter()
+        .filter(|call| !found.is_empty() && matches!(call.host, Host::Names(..)));
+    let by_name: BTreeSet<String> = by_name.map(|call| call.client.to_string()).collect();
     for (object, workloads) in found {
-        let (severity, message) = if workloads.is_empty() {
-            (
-                Severity::Medium,
-                "it restricts egress, and none of the given policies allows DNS for its pods"
-                    .to_owned(),
-            )
+        let may_have_policy = workloads.is_empty()
+            && object.namespace.as_deref().is_some_and(|name| cluster.lacks_policies_in(name));
+        let looks_up = |position: &usize| by_name.contains(&cluster.names(&[*position]));
+        let severity = if !workloads.is_empty()
+            && workloads.iter().all(|client| api_clients.contains(client))
+        {
+            Severity::Low
+        } else if workloads.iter().any(looks_up)
+            || (!workloads.is_empty() && !cluster.input.completeness.is_of_files())
+        {
+            Severity::High
+        } else if with_names.contains(&object) && !may_have_policy {
+            Severity::Medium
         } else {
-            let names = cluster.names(&workloads);
-            (
-                if workloads.iter().all(|client| api_clients.contains(client)) {
-                    Severity::Low
-                } else {
-                    Severity::High
-                },
-                format!(
-                    "it restricts egress, and DNS is not allowed for {names}, so name lookups fail"
-                ),
-            )
+            Severity::Low
         };
+        let pods =
+            if workloads.is_empty() { "its pods".to_owned() } else { cluster.names(&workloads) };
+        let rest = match severity {
+            Severity::Low if may_have_policy => format!("; {CHART_ASSUMPTION}"),
+            Severity::Low => "; assuming that they use names".to_owned(),
+            Severity::Medium | Severity::High => String::new(),
+        };
+        let message = format!(
+            "it restricts egress, and DNS is not allowed for {pods}, so name lookups fail{rest}"
+        );
         let namespace = dns.pods.only_namespace().unwrap_or_default();
         let fix = match &caches(cluster)[..] {
             [] => format!("allow UDP and TCP port {} to the DNS pods in {namespace}", dns.port),
@@ -119,6 +146,24 @@ fn check_dns(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             finding.proposal = Some(dns_rule(cluster, &dns, object.namespace.as_deref()));
         }
     }
+}
+
+/// Whether a rule has servers that clients call by name. They call the API server, and a few hosts, by
+/// address.
+fn suggests_names(rule: &Rule) -> bool {
+    let is_for_api_server =
+        rule.transports(&[]).difference(&TransportSet::tcp([443, API_SERVER_PORT])).is_empty()
+            && rule.transports(&[]).contains(Transport::Port(Protocol::Tcp, API_SERVER_PORT));
+    let has_names = |peer: &Peer| {
+        let is_nodes = peer.node_selectors().next().is_some()
+            || peer
+                .conditions()
+                .any(|leaf| matches!(leaf, Condition::NodeNamed(_) | Condition::OwnNode));
+        let mut blocks = peer.blocks().peekable();
+        let is_hosts = blocks.peek().is_some() && blocks.all(|block| block.prefix_len() > 1);
+        !is_nodes && !is_hosts
+    };
+    has_dns_port(rule) || (!is_for_api_server && rule.peers.iter().any(has_names))
 }
 
 /// The workloads whose only rules are for the API server. Clients call it by its address.
@@ -188,9 +233,10 @@ fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
             (_, None) => {}
         }
     }
-    // The finding that a rule allows everything names the address, unless it is a low one.
+    // The finding that a rule allows everything is enough, unless it is a low one in a cloud.
     let reported = audit.findings.iter().filter(|finding| {
-        finding.check == Check::AllowsEverything && finding.severity != Severity::Low
+        finding.check == Check::AllowsEverything
+            && (finding.severity != Severity::Low || !is_in_cloud(cluster))
     });
     let reported: BTreeSet<_> =
         reported.map(|finding| (finding.object.clone(), finding.rule.clone())).collect();
@@ -225,8 +271,13 @@ fn check_metadata(audit: &mut Audit<'_>, pods: &[(Option<usize>, &Compiled)]) {
     }
 }
 
+fn is_in_cloud(cluster: &Cluster<'_>) -> bool {
+    cluster.index.nodes().next().is_some_and(|node| node.labels.value(REGION).is_some())
+}
+
 fn report_rule(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, workloads: Vec<usize>) {
     let is_named = rule.peers().flat_map(Peer::blocks).any(|block| block == METADATA.into());
+    let is_in_cloud = is_in_cloud(audit.cluster);
     let (severity, fix) = if is_named {
         (
             Severity::Low,
@@ -235,11 +286,13 @@ fn report_rule(audit: &mut Audit<'_>, rule: &WrittenRule<'_>, workloads: Vec<usi
         )
     } else {
         (
-            Severity::Medium,
+            if is_in_cloud { Severity::Medium } else { Severity::Low },
             format!("except {METADATA}/32 from the rule, or name the servers that are needed"),
         )
     };
-    let message =
-        format!("it allows port 80 of {METADATA}, where a cloud gives out the node's credentials");
+    let message = format!(
+        "it allows port 80 of {METADATA}, where a cloud gives out the node's credentials{}",
+        if is_in_cloud { "" } else { "; assuming that the cluster runs in one" }
+    );
     audit.add_for_rule((Check::Metadata, severity), rule, (message, fix)).workloads = workloads;
 }

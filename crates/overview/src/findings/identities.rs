@@ -63,6 +63,12 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 Outcome::Unchecked => {
                     unchecked.insert(client);
                 }
+                Outcome::Doubtful(fix) => {
+                    let message = format!(
+                        "a source matches nothing, unless a pod that the files do not show {subject}"
+                    );
+                    audit.add_doubt(Check::EmptyPeer, rule, (message, fix));
+                }
                 Outcome::Empty(fix) => {
                     let message = format!("a source matches nothing: no pod {subject}");
                     // A denial may be meant for a client that comes later.
@@ -145,7 +151,12 @@ fn judge_account(cluster: &Cluster<'_>, namespace: &str, wanted: &str) -> Outcom
             cluster.names(&[*position])
         )),
         (None, Some(account)) => {
-            Outcome::Empty(format!("did you mean the service account {account}?"))
+            let fix = format!("did you mean the service account {account}?");
+            if cluster.input.completeness.is_of_files() {
+                Outcome::Doubtful(fix)
+            } else {
+                Outcome::Empty(fix)
+            }
         }
         (None, None) if is_whole(cluster) => Outcome::Empty(FIX.to_owned()),
         (None, None) => Outcome::Unchecked,

@@ -1,15 +1,14 @@
 //! Finds selectors that select no pod, and peers that were split by mistake.
 //!
-//! A selector without a match is a fault only if all pods that it could match are known.
+//! A selector without a match is certainly a fault only if all pods that it could match are known,
+//! and files never show all.
 
 use std::collections::BTreeSet;
 
 use netenf_analysis::suggestion::similar_names;
 use netenf_learn::wording::{list_some, pluralize};
 use netenf_objects::NAMESPACE_NAME;
-use netenf_policy::{
-    Condition, Namespaces, Operator, Peer, PodSet, Policy, PolicyObject, Selector, WrittenAs,
-};
+use netenf_policy::{Condition, Namespaces, Operator, Peer, PodSet, Policy, Selector, WrittenAs};
 
 use super::Audit;
 use crate::cluster::Cluster;
@@ -22,7 +21,9 @@ pub(super) enum Outcome {
     Selects,
     /// It selects no pod; this is what to do about it.
     Empty(String),
-    /// It selects no known pod, and there may be others.
+    /// It selects no pod of the files, which seem to show those of its namespace.
+    Doubtful(String),
+    /// It selects no known pod, and there are likely to be others.
     Unchecked,
 }
 
@@ -42,6 +43,11 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                     describe(cluster, &policy.subject)
                 );
                 audit.add((Check::NoPod, Severity::Medium), &policy.object, (message, fix));
+            }
+            Outcome::Doubtful(fix) => {
+                let message =
+                    format!("it selects no pod, {}", unless_created(cluster, &policy.subject));
+                audit.add((Check::NoPod, Severity::Low), &policy.object, (message, fix));
             }
         }
     }
@@ -104,8 +110,16 @@ fn check_peers(
                     format!("a peer selects nothing: there are no {}", describe(cluster, pods));
                 audit.add_for_rule((Check::EmptyPeer, Severity::Medium), rule, (message, fix));
             }
+            Outcome::Doubtful(fix) => {
+                let message = format!("a peer selects nothing, {}", unless_created(cluster, pods));
+                audit.add_doubt(Check::EmptyPeer, rule, (message, fix));
+            }
         }
     }
+}
+
+fn unless_created(cluster: &Cluster<'_>, pods: &PodSet) -> String {
+    format!("unless something besides the files creates {}", describe(cluster, pods))
 }
 
 /// Reports a `podSelector` that matches only in the namespaces of the peer beside it, and returns it.
@@ -124,17 +138,36 @@ fn check_split<'r>(audit: &mut Audit<'_>, rule: &'r WrittenRule<'_>) -> Option<&
             (pods, whole, PodSet { namespaces: whole.namespaces.clone(), pods: pods.pods.clone() })
         })
     });
-    let (pods, whole, meant) = pairs.find(|(pods, _, meant)| {
+    let is_certain = |pods: &PodSet, meant: &PodSet| {
         let is_dns = pods.pods.labels.value("k8s-app") == Some("kube-dns") && own != "kube-system";
-        is_dns || (cluster.knows(own) && !cluster.select(meant).is_empty())
-    })?;
+        let is_known = cluster.knows(own) && !cluster.input.unrendered.contains(own);
+        is_dns || (is_known && !cluster.select(meant).is_empty())
+    };
+    // Without the pods, only the names show it: `prometheus` is meant to be in `prometheus-system`.
+    let is_likely = |pods: &PodSet, meant: &PodSet| {
+        let is_named = |name: &str| {
+            pods.pods.labels.iter().any(|(_, value)| name.contains(value) || value.contains(name))
+        };
+        cluster.input.completeness.is_of_files()
+            && (!cluster.select(meant).is_empty() || meant.only_namespace().is_some_and(is_named))
+    };
+    let (pods, whole, meant) =
+        pairs.find(|(pods, _, meant)| is_certain(pods, meant) || is_likely(pods, meant))?;
     let message = format!(
         "namespaceSelector and podSelector are two peers, so it allows {}, not only {}",
         describe(cluster, whole),
         describe(cluster, &meant)
     );
     let fix = "remove the dash between the two selectors, so that one peer has both".to_owned();
-    audit.add_for_rule((Check::SplitPeer, Severity::High), rule, (message, fix));
+    if is_certain(pods, &meant) {
+        audit.add_for_rule((Check::SplitPeer, Severity::High), rule, (message, fix));
+    } else {
+        audit.add_doubt(
+            Check::SplitPeer,
+            rule,
+            (format!("{message}; assuming that {own} gets no such pods"), fix),
+        );
+    }
     Some(pods)
 }
 
@@ -175,40 +208,45 @@ fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
     }
     let on_hosts = cluster.with_labels(pods);
     let similar = namespace.and_then(|namespace| similar_label(cluster, namespace, &pods.pods));
+    let is_unrendered = |name| cluster.input.unrendered.contains(name);
+    let meant_namespace = named_by_other_label(cluster, pods);
     let is_known = match (namespace, cluster.input.completeness) {
         // Every cluster has pods there, so these objects are not all.
         (Some(name @ "kube-system"), _) => is_whole && cluster.knows(name),
-        (_, Completeness::Cluster) => true,
-        (Some(name), _) if cluster.input.unrendered.contains(name) => false,
-        (Some(name), Completeness::Namespaces) => cluster.knows(name),
+        // The files may add a release to the cluster.
+        (Some(name), Completeness::Cluster) => cluster.knows(name) || !is_unrendered(name),
+        (None, Completeness::Cluster) => true,
+        (Some(name), _) if is_unrendered(name) => false,
+        (Some(name), Completeness::Namespaces | Completeness::Manifests) => cluster.knows(name),
         (Some(name), Completeness::WithOperator) => {
             cluster.knows(name) && (similar.is_some() || !on_hosts.is_empty())
         }
-        (None, Completeness::Namespaces | Completeness::WithOperator) => {
-            let object = |name| PolicyObject::cluster_wide("Namespace", name);
-            named_by_other_label(cluster, pods)
-                .is_some_and(|name| cluster.input.sources.contains_key(&object(name)))
-        }
+        (None, _) => meant_namespace.is_some(),
     };
     if !is_known {
         return Outcome::Unchecked;
     }
-    Outcome::Empty(match (similar, named_by_other_label(cluster, pods)) {
+    let is_certain = match meant_namespace {
+        Some(name) => is_whole || cluster.index.has_namespace_object(name),
+        None => cluster.shows_all(pods),
+    };
+    let fix = match (similar, meant_namespace) {
         _ if !on_hosts.is_empty() => format!(
             "{} uses the host's network, where selectors do not match; name the addresses of the nodes",
             cluster.names(&on_hosts)
         ),
-        (Some(label), _) => format!("did you mean {label}? Correct the selector, or remove it"),
+        (Some(label), _) => format!("did you mean {label}?"),
         (None, Some(name)) => format!("select the namespace by the label {NAMESPACE_NAME}={name}"),
         (None, None) => {
             let anywhere = cluster.select(&PodSet { pods: pods.pods.clone(), ..PodSet::default() });
             if anywhere.is_empty() || pods.pods.is_empty() {
-                "correct the selector, or remove it if the pods are gone".to_owned()
+                "compare the selector with the labels of the pods that it is meant for".to_owned()
             } else {
                 format!("these labels are on {}; check the namespace", cluster.names(&anywhere))
             }
         }
-    })
+    };
+    if is_certain { Outcome::Empty(fix) } else { Outcome::Doubtful(fix) }
 }
 
 /// A label of a pod in the namespace that differs by a letter or two from one that no pod has.

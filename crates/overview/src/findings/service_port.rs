@@ -46,10 +46,31 @@ pub(super) fn check(audit: &mut Audit<'_>) {
                 let fix = format!(
                     "allow port {target}: policies see a connection after the Service has translated it"
                 );
-                audit.misnumbered.push((rule, *target));
-                audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
+                report(audit, rule, *target, (message, fix));
             }
         }
+    }
+}
+
+fn report<'a>(
+    audit: &mut Audit<'a>,
+    rule: &'a WrittenRule<'a>,
+    target: u16,
+    (message, fix): (String, String),
+) {
+    let cluster = audit.cluster;
+    let is_certain = match rule.direction {
+        Direction::Ingress => cluster.shows_all(&rule.policy.subject),
+        Direction::Egress => {
+            rule.peers().all(|peer| matches!(peer, Peer::Pods(pods) if cluster.shows_all(pods)))
+        }
+    };
+    if is_certain {
+        audit.misnumbered.push((rule, target));
+        audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
+    } else {
+        let message = format!("{message}; assuming that the rule is not for other pods");
+        audit.add_doubt(Check::ServicePort, rule, (message, fix));
     }
 }
 
@@ -74,8 +95,7 @@ fn check_names(audit: &mut Audit<'_>) {
                     cluster.names(&[*workload])
                 );
                 let fix = format!("allow port {target}, or use the name of the container's port");
-                audit.misnumbered.push((rule, *target));
-                audit.add_for_rule((Check::ServicePort, Severity::High), rule, (message, fix));
+                report(audit, rule, *target, (message, fix));
             }
         }
     }

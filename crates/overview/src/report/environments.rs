@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{Base, Check, Finding, NamespaceSummary, Overview};
+use super::{Base, Change, Changes, Check, Finding, NamespaceSummary, Overview};
 
 impl Overview {
     /// One audit of all environments. A finding that several have is listed once.
@@ -10,7 +10,12 @@ impl Overview {
         let mut joined = Self::default();
         let [mut findings, mut fixed, mut unchanged] = [(); 3].map(|()| Findings::default());
         let has_base = all.iter().any(|(_, overview)| overview.base.is_some());
+        let (mut lost, mut gained, mut not_judged) =
+            (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
         for (name, overview) in all {
+            if let Some(releases) = overview.releases {
+                *joined.releases.get_or_insert_default() += releases;
+            }
             joined.window = overview.window;
             joined.unread.extend(overview.unread);
             joined.notes.extend(overview.notes);
@@ -23,6 +28,9 @@ impl Overview {
             if let Some(base) = overview.base {
                 fixed.add(&name, base.fixed);
                 unchanged.add(&name, base.unchanged);
+                add_changes(&mut lost, &name, base.changes.no_longer_allowed);
+                add_changes(&mut gained, &name, base.changes.newly_allowed);
+                not_judged.extend(base.changes.not_judged);
             }
         }
         for texts in [&mut joined.unread, &mut joined.notes] {
@@ -33,8 +41,27 @@ impl Overview {
         joined.findings.sort_by_key(|finding| {
             (std::cmp::Reverse(finding.severity), Check::NotEnforced.min(finding.check))
         });
-        joined.base = has_base.then_some(Base { fixed: fixed.all, unchanged: unchanged.all });
+        let [no_longer_allowed, newly_allowed] = [lost, gained].map(|changes| {
+            changes
+                .into_iter()
+                .map(|(change, environments)| Change { environments, ..change })
+                .collect()
+        });
+        let changes = Changes {
+            no_longer_allowed,
+            newly_allowed,
+            not_judged: Vec::from_iter(not_judged),
+            renamed: Vec::new(),
+        };
+        joined.base =
+            has_base.then_some(Base { fixed: fixed.all, unchanged: unchanged.all, changes });
         joined
+    }
+}
+
+fn add_changes(all: &mut BTreeMap<Change, Vec<String>>, environment: &str, changes: Vec<Change>) {
+    for change in changes {
+        all.entry(change).or_default().push(environment.to_owned());
     }
 }
 

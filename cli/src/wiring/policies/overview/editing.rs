@@ -103,7 +103,7 @@ impl Inventory {
         Ok(new.map(|Diagnostic { location, message, .. }| format!("{location}: {message}")))
     }
 
-    fn index_mut(&mut self) -> Result<&mut Index, CommandError> {
+    pub(super) fn index_mut(&mut self) -> Result<&mut Index, CommandError> {
         Rc::get_mut(&mut self.sources.index)
             .ok_or_else(|| CommandError::failed("the objects are in use"))
     }

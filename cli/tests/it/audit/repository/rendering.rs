@@ -13,7 +13,7 @@ const BASE: &str = "base/kustomization.yaml resources: [web.yaml]\n base/web.yam
 const CHART: &str = "chart/Chart.yaml {apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: db, version: 1.0.0, repository: 'https://example.invalid'}]}
     chart/templates/web.yaml WEB\n chart/templates/deny.yaml {{ if .Values.deny }}DENY {{ end }}\n";
 
-fn render(environment: &Environment, arguments: &[&str]) -> Run {
+pub(in crate::audit) fn render(environment: &Environment, arguments: &[&str]) -> Run {
     let programs = ["kubectl", "helm"].map(|name| peer_program(name).with_file_name(""));
     let mut command = environment.command(&["audit", "--render", "--fail-on=medium"]);
     environment.run_command(

@@ -10,7 +10,8 @@ use netenf_learn::cluster_lookup::DnsTarget;
 use netenf_objects::Index;
 use netenf_policy::{
     Action, DecisionReason, Direction, Endpoint, Entity, ExplainedDecision, ExtendedSupport,
-    Labels, NamedPort, Peer, PodEndpoint, PodSet, Policy, Protocol, Rule, Transport, Truth,
+    Labels, NamedPort, Peer, PodEndpoint, PodSet, Policy, Protocol, Rule, Selector, Transport,
+    Truth,
 };
 use netenf_proposals::lifecycle::ResourceKind;
 
@@ -79,6 +80,20 @@ pub(crate) fn assumed_pod(
     Endpoint::Pod(index.with_traits(PodEndpoint { labels, ports, ..index.pod_in(namespace) }, None))
 }
 
+/// The DNS of a cluster whose objects do not show it.
+fn usual_target(index: &Index) -> DnsTarget {
+    // Only OpenShift has such a namespace.
+    let is_openshift = index.platform().host_namespace.is_some();
+    let (namespace, selector, port) = if is_openshift {
+        let labels = [("dns.operator.openshift.io/daemonset-dns", "default")].into_iter().collect();
+        ("openshift-dns", Selector::of_labels(labels), DNS_PORTS[1])
+    } else {
+        (NAMESPACE, cluster_dns::most_usual_selector(), PORT)
+    };
+    let addresses = index.service_addresses(NAMESPACE, "kube-dns");
+    DnsTarget { namespace: namespace.into(), selector, port, addresses, caches: Vec::new() }
+}
+
 /// The verdict lists the rules that may have the address of a server, so the engine leaves them out.
 fn prepare_server(reach: &Reachability, mut server: Endpoint) -> Compiled {
     if let Endpoint::Pod(pod) = &mut server {
@@ -91,13 +106,7 @@ impl<'a> Dns<'a> {
     /// The servers of `target`, which is the DNS that the objects show.
     pub fn new(index: &'a Index, reach: &'a Reachability, target: Option<DnsTarget>) -> Self {
         let DnsTarget { namespace, selector, port, addresses, caches } =
-            target.unwrap_or_else(|| DnsTarget {
-                namespace: NAMESPACE.into(),
-                selector: cluster_dns::most_usual_selector(),
-                port: PORT,
-                addresses: index.service_addresses(NAMESPACE, "kube-dns"),
-                caches: Vec::new(),
-            });
+            target.unwrap_or_else(|| usual_target(index));
         let routes = addresses
             .iter()
             .filter_map(|address| index.route_to_address(*address, (Protocol::Udp, PORT))?.ok());
@@ -318,6 +327,14 @@ impl<'a> Dns<'a> {
     /// outside, or the cluster's own if that is unknown.
     fn may_be_server(&self, pod: &Compiled, rule: &Rule, peer: &Peer) -> bool {
         let index = self.index;
+        // Policies see the port of the DNS pods, and not the 53 of their Service.
+        let lacks_port = self.port != PORT
+            && !self.has_cache
+            && !rule.transports(&[]).contains(Transport::Port(Protocol::Udp, self.port))
+            && pod.endpoint.as_pod().is_some_and(|pod| index.uses_cluster_dns(pod));
+        if lacks_port && peer.blocks().next().is_none() {
+            return false;
+        }
         if let Peer::Pods(pods) = peer {
             let is_elsewhere =
                 pods.only_namespace().is_none_or(|name| name.contains("dns") || name == NAMESPACE);

@@ -6,7 +6,7 @@ use netenf_objects::Index;
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
     Action, Condition, Direction, Endpoint, Labels, MeshMode, Namespaces, Operator, Peer,
-    PodEndpoint, PodSet, Policies, Policy, Property, Selector, ValueTest,
+    PodEndpoint, PodSet, Policies, Policy, Property, Selector, TransportSet, ValueTest,
 };
 
 /// The most examples for a condition whose parts multiply them.
@@ -45,26 +45,55 @@ impl<'a> PolicyChange<'a> {
         let accepted = Condition::Any(
             [Condition::ALWAYS].into_iter().chain(accepted.take(MAX_EXAMPLES)).collect(),
         );
-        let mut any = index.pod_in(&ANY.into());
-        (any.traits.mesh, any.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
-        let accepted = examples(index, &accepted, any);
+        let accepted = examples(index, &accepted, any_pod(index));
         let policies = policies.each_ref().map(|side| Policies::new(side.iter().copied()));
         Self { index, policies, direction, subject, accepted }
     }
 
     /// Whether more is allowed for a pod that the `peer` of a rule with this `action` names or excepts.
     pub fn allows_more(&self, action: Action, peer: &Peer) -> bool {
-        let Some(condition) = peer.to_pod_condition() else { return false };
-        let accepted = if action == Action::Accept { &self.accepted[..1] } else { &self.accepted };
-        let pods = accepted.iter().flat_map(|pod| examples(self.index, &condition, pod.clone()));
-        pods.map(Endpoint::Pod).any(|pod| {
-            let (source, destination) = self.direction.subject_and_peer(&self.subject, &pod);
-            let [before, after] = self.policies.each_ref().map(|side| {
-                allowed_transports(&side.transport_decisions(self.direction, source, destination))
-            });
+        self.pods_of(action, peer).iter().any(|pod| {
+            let [before, after] = self.allowed(pod);
             !after.difference(&before).is_empty()
         })
     }
+
+    /// Pods that the `peer` of a rule with this `action` names or excepts.
+    pub fn pods_of(&self, action: Action, peer: &Peer) -> Vec<Endpoint> {
+        let Some(condition) = peer.to_pod_condition() else { return Vec::new() };
+        let accepted = if action == Action::Accept { &self.accepted[..1] } else { &self.accepted };
+        let pods = accepted.iter().flat_map(|pod| examples(self.index, &condition, pod.clone()));
+        pods.map(Endpoint::Pod).collect()
+    }
+
+    /// The pod whose policies these are.
+    pub const fn subject(&self) -> &Endpoint {
+        &self.subject
+    }
+
+    /// What is allowed with a peer before and after the change.
+    pub fn allowed(&self, peer: &Endpoint) -> [TransportSet; 2] {
+        let (source, destination) = self.direction.subject_and_peer(&self.subject, peer);
+        self.policies.each_ref().map(|side| {
+            allowed_transports(&side.transport_decisions(self.direction, source, destination))
+        })
+    }
+}
+
+/// A pod of which no rule names the namespace, a label or the account.
+pub fn any_pod(index: &Index) -> PodEndpoint {
+    let mut pod = index.pod_in(&ANY.into());
+    (pod.traits.mesh, pod.traits.account) = (Some(MeshMode::Ambient), Some(ANY.into()));
+    pod
+}
+
+/// Pods that have only what a policy asks of its subjects.
+pub fn subjects_of(index: &Index, policy: &Policy) -> Vec<Endpoint> {
+    let parts = [Condition::Pods(policy.subject.clone())]
+        .into_iter()
+        .chain(policy.condition.as_deref().cloned());
+    let pods = examples(index, &Condition::All(parts.collect()), any_pod(index));
+    pods.into_iter().map(Endpoint::Pod).filter(|pod| policy.selects(pod)).collect()
 }
 
 /// Variants of `pod` with the properties that a condition mentions. They need not meet it.

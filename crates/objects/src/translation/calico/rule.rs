@@ -193,9 +193,9 @@ impl Translator<'_> {
             if !is_api_server && self.lookup.has_services(namespace) {
                 return Ok((Condition::NEVER, None));
             }
-            let unknown = self
-                .findings
-                .unknown(reference.problem("names a Service that is not among the objects"));
+            let unknown = self.findings.unknown_service(
+                reference.problem("names a Service that is not among the objects"),
+            );
             return Ok((
                 Condition::all([
                     if is_api_server { any_pod().negated() } else { Condition::ALWAYS },

@@ -187,7 +187,7 @@ impl Translator<'_> {
             let namespace = reference.map_or(Ok(""), |reference| reference.text_of("namespace"))?;
             if services.is_empty() && !lookup.has_services(namespace) {
                 let problem = item.problem("refers to a Service that is not among the objects");
-                peers.extend(condition::peers(self.findings.unknown(problem)));
+                peers.extend(condition::peers(self.findings.unknown_service(problem)));
                 is_resolved = true;
             }
             for service in services {

@@ -1,0 +1,163 @@
+//! Finds declared connections that are denied whoever the pods are that the objects do not show.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::reachability::unseen::PossibleEnd;
+use netenf_analysis::unchecked::{Certainty, PartialConnection, PartialEnd};
+use netenf_policy::{Direction, Peer, Protocol, TransportSet};
+
+use super::{CALL_ASSUMPTION, Reported, severity};
+use crate::cluster::Cluster;
+use crate::findings::{Audit, CHART_ASSUMPTION};
+use crate::input::Completeness;
+use crate::report::{Check, Severity};
+use crate::rule::DNS_PORTS;
+
+/// One end of a connection.
+struct End<'a> {
+    /// Never empty.
+    pods: Vec<PossibleEnd>,
+    namespace: Option<&'a str>,
+    /// Its position, if it is a known workload.
+    member: Option<usize>,
+}
+
+/// `reported` has the denied connections between known pods.
+pub(super) fn check(audit: &mut Audit<'_>, reported: &Reported) {
+    let mut seen = BTreeSet::new();
+    let mut connections: Vec<_> = audit.cluster.input.unseen.connections.iter().collect();
+    // Of several places that declare a connection, the most certain one is shown.
+    connections.sort_by_key(|connection| std::cmp::Reverse(connection.certainty));
+    for connection in connections {
+        if seen.insert((&connection.names, connection.transport)) {
+            check_connection(audit, connection, reported);
+        }
+    }
+}
+
+fn check_connection(
+    audit: &mut Audit<'_>,
+    connection: &PartialConnection,
+    reported: &Reported,
+) -> Option<()> {
+    let cluster = audit.cluster;
+    let (client, server) =
+        (resolve(cluster, &connection.ends[0])?, resolve(cluster, &connection.ends[1])?);
+    let is_for_client = matches!(connection.ends[0], PartialEnd::Other(_));
+    let has_finding = connection
+        .transport
+        .filter(|_| is_for_client && server.member.is_some())
+        .is_some_and(|(_, port)| {
+            let next = reported.range((server.member, port, String::new())..).next();
+            next.is_some_and(|(known, number, _)| (*known, *number) == (server.member, port))
+        });
+    // A cluster shows all pods, so this server has none.
+    let is_missing = server.member.is_none() && cluster.input.completeness == Completeness::Cluster;
+    let is_audited = [client.namespace, server.namespace]
+        .into_iter()
+        .flatten()
+        .any(|name| cluster.input.reports(Some(name)));
+    if has_finding || is_missing || !is_audited {
+        return None;
+    }
+    let ports = &ports(connection.transport);
+    let (direction, policy) = Direction::BOTH.into_iter().find_map(|direction| {
+        let (own, other) = direction.subject_and_peer(&client, &server);
+        Some((direction, cluster.certain_denial(direction, (&own.pods, &other.pods), ports)?))
+    })?;
+    let (own, _) = direction.subject_and_peer(&client, &server);
+    let admits_nobody = direction == Direction::Ingress
+        && own.member.is_some()
+        && (client.pods == [PossibleEnd::ApiServer]
+            || cluster
+                .certain_denial(direction, (&own.pods, &[PossibleEnd::Anyone]), ports)
+                .is_some());
+    let (highest, assumption) = if own.member.is_none() && cluster.lacks_policies_in(own.namespace?)
+    {
+        (Severity::Low, format!("; {CHART_ASSUMPTION}"))
+    } else if matches!(client.pods[..], [PossibleEnd::Elsewhere(..)])
+        && admits_unseen_neighbor(cluster, &server, ports)
+    {
+        (Severity::Low, "; assuming that it is not among the pods that a rule names".to_owned())
+    } else if connection.certainty == Certainty::Possible {
+        (Severity::Low, format!("; {CALL_ASSUMPTION}"))
+    } else if admits_nobody {
+        (Severity::High, String::new())
+    } else {
+        (Severity::Medium, String::new())
+    };
+    let [from, to] = &connection.names;
+    let port = connection
+        .transport
+        .map(|(protocol, port)| format!(" on {port}/{}", protocol.name()))
+        .unwrap_or_default();
+    let text = format!("{from} cannot reach {to}{port}");
+    let finding = audit.add(
+        (Check::DeniedConnection, severity(connection.certainty).min(highest)),
+        &policy.object,
+        (
+            format!("{text}; declared in {}{assumption}", connection.place),
+            format!("add an {} rule for {to}{port}", direction.name()),
+        ),
+    );
+    finding.workloads.extend([client.member, server.member].into_iter().flatten());
+    finding.identity = vec![text];
+    Some(())
+}
+
+/// `None` for a workload to which no policy applies.
+fn resolve<'a>(cluster: &Cluster<'_>, end: &'a PartialEnd) -> Option<End<'a>> {
+    let unseen = |namespace: &'a str, labels| End {
+        pods: vec![cluster.unseen.pod(namespace, labels)],
+        namespace: Some(namespace),
+        member: None,
+    };
+    match end {
+        PartialEnd::Workload(workload) => {
+            let position = cluster.position(workload)?;
+            let pods: Vec<_> = cluster.members[position].possible_ends().collect();
+            (!pods.is_empty()).then_some(End {
+                pods,
+                namespace: Some(&workload.namespace),
+                member: Some(position),
+            })
+        }
+        PartialEnd::Named(named) => Some(unseen(
+            &named.namespace,
+            cluster.unseen.labels_of_name(&named.namespace, &named.name),
+        )),
+        PartialEnd::Selected(namespace, labels) => Some(unseen(namespace, labels.clone())),
+        PartialEnd::Other(client) => {
+            Some(End { pods: vec![client.clone()], namespace: None, member: None })
+        }
+    }
+}
+
+/// Whether the server admits pods of its own namespace that the objects do not show. One of them may be
+/// the client that seems to be elsewhere.
+fn admits_unseen_neighbor(cluster: &Cluster<'_>, server: &End<'_>, ports: &TransportSet) -> bool {
+    let policies = server.pods.iter().flat_map(|pod| cluster.unseen.possible_policies(pod));
+    let rules = policies.filter_map(|policy| policy.rules(Direction::Ingress)).flatten();
+    let mut peers = rules
+        .filter(|rule| !rule.transports(&[]).intersection(ports).is_empty())
+        .flat_map(|rule| &rule.peers);
+    peers.any(|peer| matches!(peer, Peer::Pods(pods) if !pods.pods.is_empty() && cluster.with_labels(pods).is_empty()))
+}
+
+/// The port, or else all but those of DNS, for which nearly every policy has a rule.
+fn ports(transport: Option<(Protocol, u16)>) -> TransportSet {
+    let mut ports = TransportSet::default();
+    if let Some((protocol, port)) = transport {
+        ports.insert(protocol, port..=port);
+        return ports;
+    }
+    for protocol in [Protocol::Tcp, Protocol::Udp] {
+        ports.insert(protocol, 1..=u16::MAX);
+        for port in DNS_PORTS {
+            let mut dns = TransportSet::default();
+            dns.insert(protocol, port..=port);
+            ports = ports.difference(&dns);
+        }
+    }
+    ports
+}
