@@ -25,6 +25,13 @@ pub(super) struct Release {
     pub(super) parameters: Vec<String>,
 }
 
+impl Release {
+    /// For a remote chart, those of its files that are in the repository. The others are in the chart.
+    pub(super) fn own_files(&self) -> impl Iterator<Item = &PathBuf> {
+        self.files.iter().filter(|file| file.is_absolute())
+    }
+}
+
 /// Runs `helm template`, and adds what it leaves out to `unseen`.
 pub(super) fn render(
     tree: &Tree<'_>,

@@ -43,7 +43,7 @@ pub(super) fn discover(
 ) -> Result<Found, LoadError> {
     let (mut candidates, mut used) = kustomizations(tree);
     let unused = tree.files.iter().filter(|file| !used.contains(*file));
-    let (objects, others): (Vec<_>, Vec<_>) = unused.partition(|file| tree.has_objects(file));
+    let (objects, mut others): (Vec<_>, Vec<_>) = unused.partition(|file| tree.has_objects(file));
     let (mut unlisted, loose): (Vec<_>, Vec<_>) =
         objects.into_iter().partition(|file| is_in_kustomization(tree, file));
     candidates.extend(folders(tree, &loose).chain(charts(tree)));
@@ -76,6 +76,8 @@ pub(super) fn discover(
     }
     environment::join_synonyms(&mut parts);
     unlisted.retain(|file| !used.contains(*file));
+    let of_values: BTreeSet<_> = parts.iter().flat_map(|part| &part.files_of_values).collect();
+    others.retain(|file| !of_values.contains(file));
     let skipped =
         [(others, "without Kubernetes objects"), (unlisted, "that no kustomization lists")];
     let notes = skipped.iter().filter(|(files, _)| !files.is_empty()).map(|(files, why)| {

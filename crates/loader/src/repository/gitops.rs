@@ -85,26 +85,25 @@ pub(super) fn targets(
 
 /// An Application in `namespace` for a remote chart, with all its values inside. These declare calls, also
 /// if they are in files or an `ApplicationSet` has filled them in.
-pub(super) fn with_values(tree: &Tree<'_>, target: &Target, namespace: &str) -> Option<Value> {
-    let Method::Chart(release) = &target.method else { return None };
-    let files = release
-        .files
-        .iter()
-        .filter(|file| file.is_absolute())
-        .filter_map(|file| tree.text(&tree.resolve(&tree.root, file).ok()?).ok());
+pub(super) fn with_values(tree: &Tree<'_>, target: &Target, namespace: &str) -> Result<Option<Value>, String> {
+    let Method::Chart(release) = &target.method else { return Ok(None) };
     let mut values = json!({});
-    for text in files.chain(release.values.iter().cloned()) {
-        merge(&mut values, serde_saphyr::from_str(&text).unwrap_or_default());
+    for file in release.own_files() {
+        merge(&mut values, tree.fields(file)?);
+    }
+    for text in &release.values {
+        // The parser's message would quote them.
+        merge(&mut values, serde_saphyr::from_str(text).map_err(|_| "helm.values is not valid YAML")?);
     }
     let parameters = release.parameters.iter().filter_map(|parameter| parameter.split_once('='));
     let parameters: Vec<_> =
         parameters.map(|(name, value)| json!({"name": name, "value": value})).collect();
-    Some(json!({
+    Ok(Some(json!({
         "apiVersion": "argoproj.io/v1alpha1",
         "kind": "Application",
         "metadata": {"name": target.name, "namespace": namespace},
         "spec": {"destination": {"namespace": target.namespace}, "source": {"helm": {"values": values, "parameters": parameters}}},
-    }))
+    })))
 }
 
 /// Adds later values as Helm does.

@@ -26,7 +26,9 @@ pub(crate) struct Part {
     pub(crate) releases: Releases,
     /// The Applications of its remote charts that are not rendered, with the values of their files inside.
     pub(crate) applications: Vec<serde_json::Value>,
-    /// What was guessed or could not be fetched.
+    /// The real paths of the files with values for its remote charts.
+    pub(super) files_of_values: BTreeSet<PathBuf>,
+    /// What was guessed, or could not be fetched or read.
     pub(super) notes: BTreeSet<String>,
     /// Its objects of Flux and Argo CD whose effect is in other parts or in `unrendered`, as `KIND/NAME`.
     pub(super) followed: BTreeSet<String>,

@@ -216,6 +216,9 @@ impl Reader<'_> {
                 let targets = gitops::targets(self.tree, &object, (namespace, &manifest.file));
                 let mut missing = Vec::new();
                 for remote in targets.iter().filter(|target| target.folder.is_none()) {
+                    if let Method::Chart(release) = &remote.method {
+                        part.files_of_values.extend(release.own_files().cloned());
+                    }
                     match self.render_remote(remote, &manifest.file, part) {
                         Some(rendered) => of_charts.push(rendered),
                         None => missing.push(remote),
@@ -239,11 +242,9 @@ impl Reader<'_> {
                         .or_insert_with(|| object["data"].clone());
                 }
                 if object["kind"] != "HelmRelease" {
-                    part.applications.extend(
-                        missing
-                            .iter()
-                            .filter_map(|remote| gitops::with_values(self.tree, remote, namespace)),
-                    );
+                    for remote in &missing {
+                        self.add_values(remote, namespace, part);
+                    }
                 }
                 note(part, &object, namespace, (&targets, &missing));
                 namespaces.insert(namespace.to_owned());
@@ -256,6 +257,14 @@ impl Reader<'_> {
         manifests.append(&mut of_charts);
         (part.manifests, part.lacks_pods) = (manifests, lacks_pods);
         next
+    }
+
+    /// Keeps the values of an Application in `namespace` whose chart is not rendered.
+    fn add_values(&self, target: &Target, namespace: &str, part: &mut Part) {
+        match gitops::with_values(self.tree, target, namespace) {
+            Ok(application) => part.applications.extend(application),
+            Err(problem) => drop(part.notes.insert(format!("not read: the values of {}: {problem}", target.name))),
+        }
     }
 
     /// The objects of a remote chart that a release in `file` installs, if charts may be fetched.
