@@ -153,8 +153,8 @@ test-on-cilium: deps ## From install to protect mode on a local cluster with Cil
 	$(CARGO) build --locked $(ALL) --bins --test e2e
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored --test-threads=1 cilium
 
-test-scale: toolchain ## The CPU time for protecting 200 workloads beside that for 20; not part of `make test-all`
-	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture namespace::scale
+test-scale: toolchain ## Protecting 200 workloads beside 20, and learning a million addresses; not part of `make test-all`
+	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture --test-threads=1 ::scale::
 
 test-audit: toolchain ## The audit of other projects' files with each application and each rule removed; not part of `make test-all`
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture audit::corpora::removal

@@ -2,6 +2,8 @@ use std::os::unix::fs::MetadataExt as _;
 
 use crate::environment::{Environment, repository};
 
+mod scale;
+
 const DEMO: &str = "learn --input-file flows.jsonl --cluster-state state.yaml";
 
 /// The DaemonSet of a network plugin identifies it, unless --compat names one.

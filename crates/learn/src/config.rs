@@ -141,6 +141,8 @@ pub struct Limits {
     pub proposals: usize,
     /// Distinct edges in memory.
     pub edges: usize,
+    /// Public addresses without a domain name that are kept apart, and as many private ones.
+    pub addresses: usize,
     /// Connections in memory that can still receive reports.
     pub connections: usize,
     /// A port range is suggested for a peer with at least this many ports.
@@ -185,6 +187,7 @@ impl Default for Limits {
             uncovered: 250,
             proposals: 10_000,
             edges: 1_000_000,
+            addresses: 100_000,
             connections: 1 << 17,
             suggest_range: 20,
         }

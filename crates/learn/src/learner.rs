@@ -40,11 +40,13 @@ mod expiry;
 mod forwarded;
 mod late_objects;
 mod observe;
+mod outside_addresses;
 mod service;
 mod snapshot;
 
 use endpoint::{CachedIdentity, IdentityCacheKey};
 pub use expiry::DeletedTraffic;
+use outside_addresses::OutsideAddresses;
 pub use snapshot::Snapshot;
 
 /// Learns from observations.
@@ -58,6 +60,7 @@ pub struct Learner<D> {
     edge_ids: Map<EdgeKey, u32>,
     /// The most edges, and the most identities.
     edge_limit: usize,
+    outside_addresses: OutsideAddresses,
     pub(crate) connections: ConnectionTable,
     icmp_errors: IcmpErrors,
     forwarded: forwarded::ForwardedRequests,
@@ -135,6 +138,7 @@ impl<D: ClusterLookup> Learner<D> {
             identity_cache: Map::default(),
             edges: SharedVec::default(),
             edge_ids: Map::default(),
+            outside_addresses: OutsideAddresses::default(),
             connections,
             icmp_errors: IcmpErrors::default(),
             forwarded: forwarded::ForwardedRequests::default(),

@@ -121,7 +121,8 @@ pub(super) fn report_missing_names(
 
 fn report_unassigned(outcome: &LearningResult) {
     for (what, count) in &outcome.entries_over_limit {
-        report(&format!("warning: too many distinct {what}: {count} are counted but not listed"));
+        let reports = output::pluralize(usize::try_from(*count).unwrap_or(usize::MAX), "report");
+        report(&format!("warning: too many distinct {what}: those of {reports} were left out"));
     }
     let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
     for unassigned in &outcome.unassigned {

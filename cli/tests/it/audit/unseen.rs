@@ -172,9 +172,19 @@ fn a_rule_for_the_service_of_a_chart_is_no_fault(#[values("", SERVICE)] other_se
 
 #[rstest]
 #[case::in_the_file("", CALL, 1, "cannot reach data/service/db")]
-#[case::damaged("", "db:\n\turl: [", 0, "not read: the values of wiki: repo/wiki.yaml is not valid")]
+#[case::damaged(
+    "",
+    "db:\n\turl: [",
+    0,
+    "not read: the values of wiki: repo/wiki.yaml is not valid"
+)]
 #[case::replaced(", valuesObject: {db: {enabled: false}}", CALL, 0, "no findings")]
-fn the_files_of_an_application_declare_calls(#[case] inline: &str, #[case] values: &str, #[case] code: i32, #[case] text: &str) {
+fn the_files_of_an_application_declare_calls(
+    #[case] inline: &str,
+    #[case] values: &str,
+    #[case] code: i32,
+    #[case] text: &str,
+) {
     let environment = Environment::new();
     let application = format!(
         "{{apiVersion: argoproj.io/v1alpha1, kind: Application, metadata: {{name: wiki}}, spec: {{destination: {{namespace: shop}},
@@ -183,7 +193,10 @@ fn the_files_of_an_application_declare_calls(#[case] inline: &str, #[case] value
     environment.write("repo/all.yaml", application + &policy("wiki", ONLY_DNS));
     environment.write("repo/wiki.yaml", values);
     let run = environment.run("audit -f repo --fail-on medium");
-    assert!(run.code == code && run.stdout.contains(text) && !run.stdout.contains("skipped"), "{run}");
+    assert!(
+        run.code == code && run.stdout.contains(text) && !run.stdout.contains("skipped"),
+        "{run}"
+    );
 }
 
 #[rstest]

@@ -81,6 +81,7 @@ impl<D: ClusterLookup> Learner<D> {
         let source = self.resolve_cached(observation, &observation.source, true, node)?;
         let destination =
             self.resolve_cached(observation, &observation.destination, false, node)?;
+        self.count_lost_address(observation, source, destination);
         let source = match self.node_port_of(observation, (source, destination)) {
             Some(node_port) => self.identity_id(node_port)?,
             None => source,
@@ -194,6 +195,7 @@ impl<D: ClusterLookup> Learner<D> {
             Some(identity) => ResolvedIdentity::new(identity),
             None => resolve(&self.cluster, endpoint, observation.address_time())?,
         };
+        let resolved = self.limit_outside_address(resolved, endpoint);
         let id = self.record_identity(resolved, endpoint, observation)?;
         if is_source
             && hidden_client::is_masqueraded(&self.cluster, endpoint, observation.address_time())

@@ -81,6 +81,7 @@ impl<D: ClusterLookup> Learner<D> {
                 | Identity::Node { .. }
                 | Identity::Router { .. }
                 | Identity::ApiServer
+                | Identity::Unknown
         );
         let address = observation.destination.address.filter(|_| may_be_service)?;
         self.cluster.service_at(address, port, protocol)

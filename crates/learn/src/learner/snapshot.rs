@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use super::Learner;
 use super::forwarded::ForwardedRequests;
+use super::outside_addresses::OutsideAddresses;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
 use crate::totals::{CountContext, Map};
@@ -60,6 +61,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             identity_cache: Map::default(),
             edge_ids: Map::default(),
             edge_limit: 0,
+            outside_addresses: OutsideAddresses::default(),
             reporting_node_ids: Map::default(),
             last_reporting_node: None,
         })

@@ -376,7 +376,7 @@ fn lists_denials_with_their_policy() {
 #[case::uncovered(Limits { uncovered: 1, ..Limits::default() })]
 #[case::edges(Limits { edges: 7, ..Limits::default() })]
 #[case::all(Limits { proposals: 3, peers: 2, ports: 1, total_ports: 3, uncovered: 1, edges: 9, ..Limits::default() })]
-#[case::nothing(Limits { proposals: 0, peers: 0, ports: 0, total_ports: 0, uncovered: 0, edges: 0, connections: 0, suggest_range: 0 })]
+#[case::nothing(Limits { proposals: 0, peers: 0, ports: 0, total_ports: 0, uncovered: 0, edges: 0, addresses: 0, connections: 0, suggest_range: 0 })]
 fn counters_add_up_when_limits_are_reached(#[case] limits: Limits) {
     let mut learner = learner(Config { limits, ..Config::default() });
     for peer in 0..6 {
@@ -404,6 +404,35 @@ fn counters_add_up_when_limits_are_reached(#[case] limits: Limits) {
         result.unassigned.iter().filter(|one| is_truncated(one)).count(),
         result.proposals_over_limit
     );
+}
+
+#[rstest]
+#[case::client("198.51.100.3:40000 > web:80 SYN", "web <- :80 x1 NoAddress", 1)]
+#[case::server("web:40000 > 198.51.100.3:443 SYN", "web -> :443 x1 NoAddress", 1)]
+#[case::known("web:40000 > 198.51.100.1:443 SYN", "web -> 198.51.100.1:443 x1 External", 0)]
+#[case::private("web:40000 > 192.168.0.1:443 SYN", "web -> 192.168.0.1:443 x1 External", 0)]
+#[case::link_local(
+    "web:40000 > 169.254.169.254:80 SYN",
+    "web -> 169.254.169.254:80 x1 LinkLocal",
+    0
+)]
+#[case::pod("web:40000 > db:5432 SYN", "web -> db:5432 x1", 0)]
+fn outside_addresses_over_the_limit_are_one_peer(
+    #[case] next: &str,
+    #[case] entry: &str,
+    #[case] counted: u64,
+) {
+    let mut learner = learner(Config {
+        limits: Limits { addresses: 2, ..Limits::default() },
+        ..Config::default()
+    });
+    for line in ["198.51.100.1:40000 > web:80 SYN", "198.51.100.2:40000 > web:80 SYN", next] {
+        learner.observe(&packet(line));
+    }
+    let result = learner.result();
+    assert!(entries(&result).iter().any(|found| found == entry), "{:?}", entries(&result));
+    assert_eq!(result.entries_over_limit.values().sum::<u64>(), counted);
+    assert_eq!(result.funnel.total(), 3);
 }
 
 #[test]

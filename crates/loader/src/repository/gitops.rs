@@ -85,7 +85,11 @@ pub(super) fn targets(
 
 /// An Application in `namespace` for a remote chart, with all its values inside. These declare calls, also
 /// if they are in files or an `ApplicationSet` has filled them in.
-pub(super) fn with_values(tree: &Tree<'_>, target: &Target, namespace: &str) -> Result<Option<Value>, String> {
+pub(super) fn with_values(
+    tree: &Tree<'_>,
+    target: &Target,
+    namespace: &str,
+) -> Result<Option<Value>, String> {
     let Method::Chart(release) = &target.method else { return Ok(None) };
     let mut values = json!({});
     for file in release.own_files() {
@@ -93,7 +97,10 @@ pub(super) fn with_values(tree: &Tree<'_>, target: &Target, namespace: &str) -> 
     }
     for text in &release.values {
         // The parser's message would quote them.
-        merge(&mut values, serde_saphyr::from_str(text).map_err(|_| "helm.values is not valid YAML")?);
+        merge(
+            &mut values,
+            serde_saphyr::from_str(text).map_err(|_| "helm.values is not valid YAML")?,
+        );
     }
     let parameters = release.parameters.iter().filter_map(|parameter| parameter.split_once('='));
     let parameters: Vec<_> =

@@ -263,7 +263,9 @@ impl Reader<'_> {
     fn add_values(&self, target: &Target, namespace: &str, part: &mut Part) {
         match gitops::with_values(self.tree, target, namespace) {
             Ok(application) => part.applications.extend(application),
-            Err(problem) => drop(part.notes.insert(format!("not read: the values of {}: {problem}", target.name))),
+            Err(problem) => drop(
+                part.notes.insert(format!("not read: the values of {}: {problem}", target.name)),
+            ),
         }
     }
 

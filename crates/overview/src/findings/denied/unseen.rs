@@ -66,7 +66,8 @@ fn check_connection(
         Some((direction, cluster.certain_denial(direction, (&own.pods, &other.pods), ports)?))
     })?;
     let (highest, assumption) = highest_severity(cluster, direction, [&client, &server], ports);
-    let assumption = assumption.or((connection.certainty == Certainty::Possible).then_some(CALL_ASSUMPTION));
+    let assumption =
+        assumption.or((connection.certainty == Certainty::Possible).then_some(CALL_ASSUMPTION));
     let assumption = assumption.map(|text| format!("; {text}")).unwrap_or_default();
     let [from, to] = &connection.names;
     let port = connection
@@ -88,18 +89,29 @@ fn check_connection(
 }
 
 /// How severe a denial in `direction` can be, and what it assumes if it is low.
-fn highest_severity(cluster: &Cluster<'_>, direction: Direction, [client, server]: [&End<'_>; 2], ports: &TransportSet) -> (Severity, Option<&'static str>) {
+fn highest_severity(
+    cluster: &Cluster<'_>,
+    direction: Direction,
+    [client, server]: [&End<'_>; 2],
+    ports: &TransportSet,
+) -> (Severity, Option<&'static str>) {
     let (denying, _) = direction.subject_and_peer(client, server);
-    if denying.member.is_none() && denying.namespace.is_some_and(|name| cluster.lacks_policies_in(name)) {
+    if denying.member.is_none()
+        && denying.namespace.is_some_and(|name| cluster.lacks_policies_in(name))
+    {
         return (Severity::Low, Some(CHART_ASSUMPTION));
     }
-    if matches!(client.pods[..], [PossibleEnd::Elsewhere(..)]) && admits_unseen_neighbor(cluster, server, ports) {
+    if matches!(client.pods[..], [PossibleEnd::Elsewhere(..)])
+        && admits_unseen_neighbor(cluster, server, ports)
+    {
         return (Severity::Low, Some("assuming that it is not among the pods that a rule names"));
     }
     // Nothing is inferred from names if the server is known, and it does not matter who the client is.
     let is_for_any_client = || {
         client.pods == [PossibleEnd::ApiServer]
-            || cluster.certain_denial(direction, (&server.pods, &[PossibleEnd::Anyone]), ports).is_some()
+            || cluster
+                .certain_denial(direction, (&server.pods, &[PossibleEnd::Anyone]), ports)
+                .is_some()
     };
     if direction == Direction::Ingress && server.member.is_some() && is_for_any_client() {
         (Severity::High, None)
