@@ -23,6 +23,7 @@ jobs:
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: Swatinem/rust-cache@v2
       - run: make test
       - run: make demo
 
@@ -39,4 +40,32 @@ jobs:
           go-version: "1.26"
           cache: false
       - uses: mamba-org/setup-micromamba@v2
+      - uses: Swatinem/rust-cache@v2
       - run: make lint
+
+  api-server:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+      - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache: false
+      - uses: mamba-org/setup-micromamba@v2
+      - uses: Swatinem/rust-cache@v2
+      - name: Cache the API server, etcd, Helm and the other test peers
+        uses: actions/cache@v5
+        with:
+          path: ~/.cache/netenf/peers
+          key: peers-${{ runner.os }}-${{ hashFiles('tests/peers/**') }}
+          restore-keys: peers-${{ runner.os }}-
+      # The tests of the chart start its containers in user namespaces, which Ubuntu restricts.
+      - run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      # One peer is unpacked from a Debian package.
+      - run: sudo apt-get update
+      # The runner has no ../shared. With the variable CI, the tests that read it would fail instead of being skipped.
+      - run: env -u CI make test-cluster
