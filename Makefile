@@ -179,7 +179,7 @@ test-image: deps image ## The tests of the Helm chart and the local cluster with
 	$(CARGO) build --locked $(ALL) --bins --test chart
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" $(CARGO) test --locked $(ALL) --bins --test chart --test e2e
 
-soak: deps image bench-tools ## The agents under churn on a local cluster, observing and then enforcing, for 30 MINUTES each; writes target/soak and docs/performance.md
+soak: deps image bench-tools ## The agents under churn on a local cluster, observing and then enforcing, for 30 MINUTES each; writes target/soak and docs/benchmarks.md
 	NETENF_TEST_IMAGE="$$PWD/target/image/netenf-agent.tar" NETENF_SOAK_MINUTES=$${MINUTES:-30} $(BENCH) $(or $(SECTIONS),soak soak-enforcing)
 
 conformance: deps ## Kubernetes' NetworkPolicy tests and those of network-policy-api, as root: ENFORCERS="netenf kube-router none"; writes docs/conformance.md
@@ -210,7 +210,7 @@ generate: ## Write all generated files: CRDs, RBAC rules, protocol bindings, com
 bench-tools: toolchain
 	$(CARGO) build --locked $(ALL) --bins --test cluster --test kernel --test e2e
 
-bench: bench-tools ## Measure beside the peers, and write docs/performance.md, or only its SECTIONS; 40 to 60 minutes
+bench: bench-tools ## Measure beside the peers, and write docs/benchmarks.md, or only its SECTIONS; 40 to 60 minutes
 	$(BENCH) $(SECTIONS)
 
 bench-review: bench-tools ## Write the section on the review: 10,000 proposals and 1,000 flows a second; about five minutes

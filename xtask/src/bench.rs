@@ -1,7 +1,7 @@
-//! `xtask bench [SECTION]...`: measures the programs, and writes the tables of docs/performance.md.
+//! `xtask bench [SECTION]...`: measures the programs, and writes the tables of docs/benchmarks.md.
 //!
 //! ```text
-//! one release build -> for each section: benchmark -> tables -> docs/performance.md -> README.md
+//! one release build -> for each section: benchmark -> tables -> docs/benchmarks.md -> quoted figures
 //! ```
 //!
 //! A benchmark that needs an API server or nodes is a test. It is built without optimizations, and
@@ -64,7 +64,7 @@ const DEFAULT_SECTIONS: [Section; 17] = [
 
 /// The sections that need root, many minutes or an earlier release.
 const OTHER_SECTIONS: [Section; 10] = [
-    ("release", Function(release::run)),
+    (RELEASE_SECTION, Function(release::run)),
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("sockets", Test("kernel", "sockets::figures")),
@@ -75,6 +75,9 @@ const OTHER_SECTIONS: [Section; 10] = [
     ("soak", ImageTest("soak::the_agent_stays_flat_under_churn")),
     ("soak-enforcing", ImageTest("soak::enforcing::the_agents_stay_flat_under_churn")),
 ];
+
+/// The section that only compares with an earlier release. It is printed, and is on no page.
+const RELEASE_SECTION: &str = "release";
 
 /// The arguments of cargo that build all measured programs and the generators of their input.
 const BUILD: &str = "build --locked --profile release-lto --bins \
@@ -138,6 +141,9 @@ pub fn run(names: &[&str]) -> anyhow::Result<()> {
         };
         let tables = format!("{}\n\n{last_line}", setup.measure(benchmark)?.trim_end());
         let _ = writeln!(std::io::stdout(), "{tables}\n");
+        if name == RELEASE_SECTION {
+            return Ok(());
+        }
         page::write_section(root(), name, &tables)
     })
 }

@@ -1,7 +1,7 @@
 //! The command line of the development tasks.
 //!
 //! - `cargo run -p xtask -- codegen` writes all generated files.
-//! - `cargo run -p xtask -- bench [SECTION]...` measures, and writes docs/performance.md.
+//! - `cargo run -p xtask -- bench [SECTION]...` measures, and writes docs/benchmarks.md.
 //! - `cargo run -p xtask -- dist BUILD OUT KREW URL TARGET...` packs and checks for `make dist`.
 
 use anyhow::{Context, bail};

@@ -1,6 +1,7 @@
-//! Writes the generated parts of docs/performance.md, and the README's figures that repeat them.
+//! Writes docs/benchmarks.md, and the figures that other pages take from it.
 //!
-//! The page's text is written by hand. The tables of a section are between two markers.
+//! The text of the page is in `page/benchmarks.txt`. The tables of a section are between two
+//! markers, and stay there until the section is measured again.
 
 use std::fs;
 use std::ops::Range;
@@ -8,107 +9,106 @@ use std::path::Path;
 
 use anyhow::Context as _;
 
-pub(super) const PAGE: &str = "docs/performance.md";
-pub(super) const README: &str = "README.md";
+pub(super) const PAGE: &str = "docs/benchmarks.md";
+pub(super) const TEMPLATE: &str = "xtask/src/bench/page/benchmarks.txt";
 
+/// The pages that quote figures, each with the file that has these rows of its tables.
+pub(super) const QUOTING_PAGES: [(&str, &str); 2] = [
+    ("README.md", "xtask/src/bench/page/readme.txt"),
+    ("docs/performance.md", "xtask/src/bench/page/performance.txt"),
+];
+
+const START_MARKER: &str = "<!-- bench ";
 const END_MARKER: &str = "<!-- end -->";
 
-/// Replaces the tables of a section in the repository at `root`, and updates the README.
+/// What benchmarks call an earlier release in a row of their tables.
+const RELEASE_NAMES: [&str; 2] = ["the release", "02cbc483"];
+
+/// Replaces the tables of a section in the repository at `root`, and updates the quoted figures.
 pub(super) fn write_section(root: &Path, name: &str, tables: &str) -> anyhow::Result<()> {
     let mut page = fs::read_to_string(root.join(PAGE))?;
-    page.replace_range(section(&page, name)?, &format!("\n\n{}\n\n", without_targets(tables)));
-    fs::write(root.join(PAGE), &page)?;
-    let readme = with_headlines(&fs::read_to_string(root.join(README))?, &page)?;
-    Ok(fs::write(root.join(README), readme)?)
+    page.replace_range(section(&page, name)?, tables);
+    for (path, text) in render(root, &page)? {
+        fs::write(root.join(path), text)?;
+    }
+    Ok(())
 }
 
-/// Removes the last two columns of the tables with targets, which only the terminal shows.
-pub(super) fn without_targets(tables: &str) -> String {
-    let mut has_targets = false;
-    let lines = tables.lines().map(|line| {
-        has_targets = line.ends_with("| target | met |") || (has_targets && !line.is_empty());
-        line.rmatch_indices('|')
-            .nth(2)
-            .filter(|_| has_targets)
-            .map_or(line, |(end, _)| &line[..=end])
+/// The path and the text of each page, with the tables of `measured`.
+pub(super) fn render(root: &Path, measured: &str) -> anyhow::Result<Vec<(&'static str, String)>> {
+    let template = fs::read_to_string(root.join(TEMPLATE))?;
+    let mut page = template.clone();
+    for name in template.lines().filter_map(section_name) {
+        let tables = for_readers(&measured[section(measured, name)?]);
+        page.replace_range(section(&page, name)?, &format!("\n\n{tables}\n\n"));
+    }
+    let mut pages = Vec::new();
+    for (path, rows) in QUOTING_PAGES {
+        let rows = fill_in(&fs::read_to_string(root.join(rows))?, &page)?;
+        let text = replace_rows(fs::read_to_string(root.join(path))?, &rows);
+        pages.push((path, text.with_context(|| format!("cannot update {path}"))?));
+    }
+    pages.push((PAGE, page));
+    Ok(pages)
+}
+
+/// Removes what only the terminal shows: the tables of targets, and the rows of earlier releases.
+pub(super) fn for_readers(tables: &str) -> String {
+    let is_of_release = |line: &str| RELEASE_NAMES.iter().any(|name| line.contains(name));
+    let blocks = tables.trim().split("\n\n").filter(|block| !block.contains("| target | met |"));
+    let blocks = blocks.map(|block| {
+        block.lines().filter(|line| !is_of_release(line)).collect::<Vec<_>>().join("\n")
     });
-    lines.collect::<Vec<_>>().join("\n")
+    blocks.collect::<Vec<_>>().join("\n\n")
+}
+
+/// The name of the section that this line starts.
+pub(super) fn section_name(line: &str) -> Option<&str> {
+    line.strip_prefix(START_MARKER)?.strip_suffix(" -->")
 }
 
 /// The position of the text between the markers of a section.
 pub(super) fn section(page: &str, name: &str) -> anyhow::Result<Range<usize>> {
-    let marker = format!("<!-- bench {name} -->");
+    let marker = format!("{START_MARKER}{name} -->");
     let start = page.find(&marker).with_context(|| format!("{PAGE} lacks {marker}"))?;
     let start = start + marker.len();
-    let rest = page[start..].split("<!-- bench ").next().unwrap_or_default();
+    let rest = page[start..].split(START_MARKER).next().unwrap_or_default();
     let length = rest.find(END_MARKER).with_context(|| format!("{marker} lacks {END_MARKER}"))?;
     Ok(start..start + length)
 }
 
-/// The README with the figures of the page.
-pub(super) fn with_headlines(readme: &str, page: &str) -> anyhow::Result<String> {
-    let mut readme = readme.to_owned();
-    for (first_cell, [ours, theirs]) in headlines(page)? {
-        let row = format!("| {first_cell} |");
-        let start = readme.find(&row).with_context(|| format!("{README} lacks the row {row}"))?;
-        let length = readme[start..].lines().next().unwrap_or_default().len();
-        readme.replace_range(start..start + length, &format!("{row} {ours} | {theirs} |"));
+/// Replaces each `{SECTION; ROW; COLUMN}` in `text` by that cell of `page`.
+pub(super) fn fill_in(text: &str, page: &str) -> anyhow::Result<String> {
+    let mut parts = text.split('{');
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let (reference, rest) = part.split_once('}').context("a { lacks its }")?;
+        let [name, row, column] = reference.split("; ").collect::<Vec<_>>()[..] else {
+            anyhow::bail!("{reference:?} is not SECTION; ROW; COLUMN");
+        };
+        let mut tables = page[section(page, name)?].trim().split("\n\n");
+        let figure = tables.find_map(|table| cell(table, row, column));
+        filled +=
+            figure.with_context(|| format!("the section {name} lacks {column:?} of {row}"))?;
+        filled += rest;
     }
-    Ok(readme)
+    Ok(filled)
 }
 
-/// The README's rows: the first cell, our figure, and that of the other tool.
-fn headlines(page: &str) -> anyhow::Result<[(&'static str, [String; 2]); 3]> {
-    let recording = |command: &str| {
-        let [cpu, memory] = cells(page, "recording", command, ["CPU s", "peak memory MB"])?;
-        anyhow::Ok(format!("{cpu} CPU s, {memory} MB"))
-    };
-    let node = |observer: &str| {
-        let columns = ["observer's % of a core", "observer's MB"];
-        let [cpu, memory] = cells(page, "node", &format!("1,000 | {observer}"), columns)?;
-        anyhow::Ok(format!("{cpu} % of a core, {memory} MB"))
-    };
-    let columns = ["CPU s beside few", "beside many"];
-    let [few, many] = cells(page, "verdicts", "`violations`", columns)?;
-    Ok([
-        (
-            "Learning policies from 250,000 flows that Cilium recorded",
-            [
-                recording("`kubectl-netenf learn -o json`")?,
-                format!(
-                    "printing them with `hubble observe -o json`: {}",
-                    recording("`hubble observe -o json`")?
-                ),
-            ],
-        ),
-        (
-            "Checking 10,000 connections against 10 and against 1,000 cluster-wide policies",
-            [
-                format!("{few} and {many} CPU s, plus the time to read the policies"),
-                "not measured".to_owned(),
-            ],
-        ),
-        (
-            "Observing 1,000 new connections a second on a node",
-            [node("agent")?, format!("`conntrack -E`: {}", node("`conntrack -E`")?)],
-        ),
-    ])
+/// A cell of the first row that starts with the cells in `row`.
+fn cell<'a>(table: &'a str, row: &str, column: &str) -> Option<&'a str> {
+    let position = table.lines().next()?.split('|').position(|title| title.trim() == column)?;
+    let line = table.lines().find(|line| line.starts_with(&format!("| {row} |")))?;
+    Some(line.split('|').nth(position)?.trim())
 }
 
-/// Cells of the first row of a section's first table that starts with the cells in `row`.
-fn cells<'a>(
-    page: &'a str,
-    name: &str,
-    row: &str,
-    columns: [&str; 2],
-) -> anyhow::Result<[&'a str; 2]> {
-    let mut lines = page[section(page, name)?].trim_start().lines();
-    let header = lines.next().unwrap_or_default();
-    let line = lines.find(|line| line.starts_with(&format!("| {row} |"))).unwrap_or_default();
-    let [first, second] = columns.map(|column| {
-        let mut cells = header.split('|').zip(line.split('|'));
-        let cell = cells.find_map(|(title, cell)| (title.trim() == column).then(|| cell.trim()));
-        cell.with_context(|| format!("the section {name} lacks {column:?} of {row}"))
-    });
-    Ok([first?, second?])
+/// Puts each of the `rows` in the place of the row of `text` that has the same first cell.
+fn replace_rows(mut text: String, rows: &str) -> anyhow::Result<String> {
+    for row in rows.lines() {
+        let first_cell = format!("|{}|", row.split('|').nth(1).unwrap_or_default());
+        let start = text.find(&first_cell).with_context(|| format!("no row has {first_cell}"))?;
+        let length = text[start..].lines().next().unwrap_or_default().len();
+        text.replace_range(start..start + length, row);
+    }
+    Ok(text)
 }

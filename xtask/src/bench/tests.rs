@@ -1,4 +1,4 @@
-use super::page::{PAGE, README, section, with_headlines, write_section};
+use super::page::{PAGE, QUOTING_PAGES, TEMPLATE, render, section, section_name, write_section};
 use super::*;
 
 fn read(root: &Path, file: &str) -> String {
@@ -8,35 +8,58 @@ fn read(root: &Path, file: &str) -> String {
 #[test]
 fn the_page_has_every_section_and_no_trial() {
     let page = read(root(), PAGE);
-    for (name, _) in DEFAULT_SECTIONS.iter().chain(&OTHER_SECTIONS) {
+    let all = DEFAULT_SECTIONS.iter().chain(&OTHER_SECTIONS).map(|(name, _)| *name);
+    let mut expected: Vec<&str> = all.filter(|name| *name != RELEASE_SECTION).collect();
+    let mut found: Vec<&str> = page.lines().filter_map(section_name).collect();
+    expected.sort_unstable();
+    found.sort_unstable();
+    assert_eq!(found, expected);
+    for name in found {
         let tables = &page[section(&page, name).unwrap()];
         assert!(!tables.contains(TRIAL), "the section {name} has the figures of a trial");
     }
-    assert_eq!(page.matches("<!-- bench ").count(), DEFAULT_SECTIONS.len() + OTHER_SECTIONS.len());
 }
 
 #[test]
-fn the_readme_has_the_figures_of_the_page() {
-    let readme = read(root(), README);
-    assert_eq!(readme, with_headlines(&readme, &read(root(), PAGE)).unwrap());
+fn the_pages_have_the_text_of_the_template_and_the_measured_figures() {
+    for (path, expected) in render(root(), &read(root(), PAGE)).unwrap() {
+        if env::var_os("UPDATE_EXPECTED").is_some() {
+            fs::write(root().join(path), &expected).unwrap();
+        }
+        assert!(read(root(), path) == expected, "run this test with UPDATE_EXPECTED=1 for {path}");
+    }
 }
 
 #[test]
-fn writing_a_section_changes_only_its_tables_and_its_headline() {
+fn writing_a_section_changes_only_its_tables_and_the_rows_that_quote_it() {
     let copy = tempfile::tempdir().unwrap();
-    fs::create_dir(copy.path().join("docs")).unwrap();
-    for file in [PAGE, README] {
+    let quoting = QUOTING_PAGES.into_iter().flat_map(|(page, rows)| [page, rows]);
+    for file in quoting.chain([PAGE, TEMPLATE]) {
+        fs::create_dir_all(copy.path().join(file).parent().unwrap()).unwrap();
         fs::copy(root().join(file), copy.path().join(file)).unwrap();
     }
-    let tables = "| command | CPU s beside few | beside many |\n| `violations` | 77 | 88 |";
-    write_section(copy.path(), "verdicts", tables).unwrap();
+    let tables = "| command | CPU s | peak memory MB |
+| `kubectl-netenf learn -o json` | 77 | 88 |
+| `hubble observe -o json` | 1 | 2 |";
+    write_section(copy.path(), "recording", tables).unwrap();
 
     let old = read(root(), PAGE);
-    let old_tables = old[section(&old, "verdicts").unwrap()].trim();
+    let old_tables = old[section(&old, "recording").unwrap()].trim();
     assert_eq!(read(copy.path(), PAGE), old.replace(old_tables, tables));
-    let (old, new) = (read(root(), README), read(copy.path(), README));
-    let changed: Vec<_> = old.lines().zip(new.lines()).filter(|(old, new)| old != new).collect();
-    assert!(matches!(changed[..], [(_, line)] if line.contains("| 77 and 88 CPU s")));
+    for (page, _) in QUOTING_PAGES {
+        let (old, new) = (read(root(), page), read(copy.path(), page));
+        let changed: Vec<_> =
+            old.lines().zip(new.lines()).filter(|(old, new)| old != new).collect();
+        assert!(matches!(changed[..], [(_, line)] if line.contains("| 77 CPU s, 88 MB |")));
+    }
+}
+
+#[test]
+fn a_quoted_figure_must_be_on_the_page() {
+    let page = "<!-- bench a -->\n| x | s |\n| b | 1 |\n\n| x | MB |\n| b | 2 |\n<!-- end -->";
+    assert_eq!(page::fill_in("{a; b; s} s, {a; b; MB} MB", page).unwrap(), "1 s, 2 MB");
+    let error = page::fill_in("{a; c; s}", page).unwrap_err();
+    assert_eq!(error.to_string(), "the section a lacks \"s\" of c");
 }
 
 #[test]
@@ -58,12 +81,10 @@ fn a_failing_section_fails_the_run_after_the_others() {
 }
 
 #[test]
-fn the_page_gets_a_figure_without_its_target() {
-    use netenf_testkit::benchmark::{at_most, targets};
+fn the_page_gets_neither_targets_nor_earlier_releases() {
+    use netenf_testkit::benchmark::{at_most, table, targets};
 
-    let tables = targets([at_most("time", 3.0, 2.0)]) + "| a | b | c |";
-    assert_eq!(
-        page::without_targets(&tables),
-        "| figure | measured |\n|---|---|\n| time | 3.00 |\n\n| a | b | c |"
-    );
+    let rows = ["netenf | 1", "agent of the release | 2", "02cbc483 | 3"].map(str::to_owned);
+    let tables = table("program | s", rows) + &targets([at_most("time", 3.0, 2.0)]) + "Machine";
+    assert_eq!(page::for_readers(&tables), "| program | s |\n|---|---|\n| netenf | 1 |\n\nMachine");
 }
