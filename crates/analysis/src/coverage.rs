@@ -44,9 +44,10 @@ pub enum Unwatched {
 
 /// What is not watched of the workload and the direction of `object`.
 pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
-    let Some(target) = object.target_ref().filter(|_| !object.gaps().is_empty()) else {
+    if object.gaps().is_empty() {
         return BTreeSet::new();
-    };
+    }
+    let Some(target) = object.target_ref() else { return BTreeSet::new() };
     let workload = Workload::new(object.key().namespace, target.workload_kind(), &*target.name);
     let mut found = BTreeSet::new();
     for gap in object.gaps().iter().filter(|gap| is_ongoing(gap)) {

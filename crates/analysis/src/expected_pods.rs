@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, PodEndpoint, PodTraits, Policy, TransportSet};
 
-use crate::evaluator::connection::{allows_ports, lookup};
+use crate::evaluator::connection::{CallEnds, allows_ports, lookup};
 use crate::evaluator::reachability::Reachability;
 use crate::evaluator::reachability::side::Compiled;
 use crate::preflight::Host;
@@ -69,8 +69,9 @@ impl<'a> ExpectedPods<'a> {
         {
             return Ok(false);
         }
-        allows_ports(index, reach, trust_domain, [clients, servers], ports, |transport| {
-            host.ways(index, [clients, servers], transport)
+        let ends = CallEnds { clients, servers };
+        allows_ports(index, reach, trust_domain, ends, ports, |transport| {
+            host.ways(index, ends, transport)
         })
     }
 

@@ -42,7 +42,7 @@ pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
 pub use expected::{DeclaredConnection, Host, control_plane_calls, end_name};
 pub use named_peer::peer_of_pattern;
-pub use outlook::Outlook;
+pub use outlook::{DeniedDeclaration, KnownConnections, Outlook};
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
@@ -138,6 +138,7 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
     items.extend(unchecked(input));
     items.extend(dns::check(input));
     items.extend(input.reach.map(namespaces));
+    // Whoever accepts the denied traffic sees each connection that this gives up.
     let mut failed = items.iter_mut().filter(|item| item.result == CheckResult::Fail);
     if let Some(item) = failed.find(|item| item.name == CheckName::Traffic)
         && requirements.accept.contains(&item.name)
@@ -150,13 +151,15 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
 
 /// What enforces the object for all of its pods, in a cluster with this `enforcer`.
 pub fn enforcer_of(index: &Index, object: &Resource, enforcer: Enforcer) -> Enforcer {
+    // The answer depends on the policy if its pods may be outside the mesh or on a node without the
+    // plugin, or if it may have more ports than the plugin enforces.
     let may_miss_pods = object.backend() == Backend::Istio
         || !index.unenforced_nodes().is_empty()
         || index.network_plugin().is_some_and(|plugin| plugin.max_ports.is_some());
-    may_miss_pods
-        .then(|| object.translate())
-        .flatten()
-        .map_or(enforcer, |(policy, _)| index.enforcer_of(&policy, enforcer))
+    if may_miss_pods && let Some((policy, _)) = object.translate() {
+        return index.enforcer_of(&policy, enforcer);
+    }
+    enforcer
 }
 
 /// Marks the failed checks that the user accepts.
@@ -191,8 +194,10 @@ fn has_no_objects(input: &PreflightInput<'_>) -> bool {
 /// Says which checks did not run, if a folder remembers the enforcer and so nothing else does.
 fn unchecked(input: &PreflightInput<'_>) -> Option<Check> {
     let message = "selectors, endpoints and other clients were not checked, because --cluster-state is not specified";
-    (has_no_objects(input) && input.enforcer != Enforcer::Unknown)
-        .then(|| item(CheckName::Unseen, CheckResult::Warn, message.to_owned()))
+    if has_no_objects(input) && input.enforcer != Enforcer::Unknown {
+        return Some(item(CheckName::Unseen, CheckResult::Warn, message.to_owned()));
+    }
+    None
 }
 
 fn enforcer(input: &PreflightInput<'_>) -> Check {

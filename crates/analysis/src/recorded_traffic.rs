@@ -81,14 +81,19 @@ impl RecordedTraffic {
 
     /// Adds the state of the agent's source. A replay has no flows of the present.
     pub fn set_source(&mut self, status: &FlowSourceStatus, now: jiff::Timestamp) {
+        if status.provider == "replay" {
+            self.source = None;
+            return;
+        }
         let counted = match self.timeline {
             Timeline::AgentUntil(end) => Some(end),
             Timeline::Recordings(_) => None,
         };
         let last = counted.max(status.last_flow.as_ref().map(|time| time.0.as_second()));
         let unlisted = &status.nodes_without_sockets;
+        // A full list may be cut, so it does not show that the other nodes list their sockets.
         let is_listed = status.lists_sockets && unlisted.len() < netenf_api::flow_source::MAX_NODES;
-        self.source = (status.provider != "replay").then(|| LiveSource {
+        self.source = Some(LiveSource {
             silence: last.map(|last| now.as_second() - last),
             without_success: status
                 .last_successful_flow
@@ -137,6 +142,9 @@ pub fn peer_selector(edges: &[ObservedEdge], peer: &PeerRef) -> Option<LabelSele
             && !is_own(endpoint)
             && endpoint.labels.as_ref().is_some_and(|labels| labels.contains_all(&common))
     });
-    let is_usable = !common.is_empty() && !is_shared;
-    is_usable.then(|| render::selector(&Selector::of_labels(common)))
+    // Either selector would also allow the pods of other workloads.
+    if common.is_empty() || is_shared {
+        return None;
+    }
+    Some(render::selector(&Selector::of_labels(common)))
 }

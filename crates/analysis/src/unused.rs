@@ -93,8 +93,22 @@ pub enum Keep {
     Unseen,
 }
 
-/// Client and server by their names, the protocol and the port.
-type Key = ([PeerRef; 2], Protocol, Option<u16>);
+/// Identifies a connection in the rules of both of its ends.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Key {
+    /// The client and the server, by their names.
+    ends: [PeerRef; 2],
+    protocol: Protocol,
+    port: Option<u16>,
+}
+
+/// The recorded seconds since a connection was last made.
+#[derive(Clone, Copy, Default)]
+struct IdleTime {
+    total: i64,
+    /// Without the times in which flows are missing.
+    without_gaps: i64,
+}
 
 /// The second in which a connection was last recorded.
 fn last_use(edge: &ObservedEdge) -> Option<i64> {
@@ -125,7 +139,7 @@ impl Usage<'_> {
             if let Some((_, last)) = connections.get_mut(&key) {
                 *last = (*last).max(last_use(edge));
             }
-            let ([client, _], ..) = key;
+            let [client, _] = key.ends;
             let last: &mut Option<i64> = last_calls.entry(client).or_default();
             *last = (*last).max(last_use(edge));
         }
@@ -146,14 +160,16 @@ impl Usage<'_> {
             .map(|(key, _)| key.clone())
             .collect();
         let found = found.into_iter().map(|(key, mut unused)| {
-            let is_shared =
-                self.siblings(&key, &unused).iter().any(|other| !removable.contains(other));
-            let is_unseen =
-                self.is_unseen(&key.0, &unused, last_calls.get(&key.0[0]).copied().flatten());
-            unused.keep = unused
-                .keep
-                .or(is_shared.then_some(Keep::Shared))
-                .or(is_unseen.then_some(Keep::Unseen));
+            if unused.keep.is_some() {
+                return unused;
+            }
+            let last_call = last_calls.get(&key.ends[0]).copied().flatten();
+            // One selector may match `web` and `web-canary`. Its rule goes only if both stopped calling.
+            if self.siblings(&key, &unused).iter().any(|other| !removable.contains(other)) {
+                unused.keep = Some(Keep::Shared);
+            } else if self.is_unseen(&key.ends, &unused, last_call) {
+                unused.keep = Some(Keep::Unseen);
+            }
             unused
         });
         found.collect()
@@ -165,14 +181,14 @@ impl Usage<'_> {
         for (object, rule) in &unused.rules {
             let own = usize::from(object.direction() == Some(netenf_api::Direction::Ingress));
             for (end, selector) in [(own, object.selector()), (1 - own, rule.selector.as_ref())] {
-                let Some((namespace, selector)) = key.0[end].namespace.as_deref().zip(selector)
+                let Some((namespace, selector)) = key.ends[end].namespace.as_deref().zip(selector)
                 else {
                     continue;
                 };
                 for workload in
                     self.index.selected_by(&namespace.into(), &translation::selector(selector).0)
                 {
-                    let peer = &mut siblings.push_mut(key.clone()).0[end];
+                    let peer = &mut siblings.push_mut(key.clone()).ends[end];
                     (peer.kind, peer.name) =
                         (Some(workload.kind.to_string()), Some(workload.name.to_string()));
                 }
@@ -188,7 +204,7 @@ impl Usage<'_> {
         else {
             return false;
         };
-        idle - self.times_since(last_call.unwrap_or(unused.last_use), ends, unused.rules[0].0).0
+        idle - self.times_since(last_call.unwrap_or(unused.last_use), ends, unused.rules[0].0).total
             < self.limit
     }
 
@@ -197,12 +213,15 @@ impl Usage<'_> {
         let namespace =
             edge.source.peer.namespace.as_deref().or(edge.destination.peer.namespace.as_deref())?;
         let idle = self.active.get(namespace)?.since(last_use(edge)?);
-        (idle >= self.limit && !self.has_rare_job(&key_of(edge).0)).then_some(idle)
+        if idle < self.limit || self.has_rare_job(&key_of(edge).ends) {
+            return None;
+        }
+        Some(idle)
     }
 
     fn judge<'r>(
         &self,
-        (ends, protocol, port): &Key,
+        Key { ends, protocol, port }: &Key,
         rules: Vec<(&'r Resource, &'r RuleEvidence)>,
         last_use: i64,
         listed: &BTreeSet<Kind>,
@@ -214,40 +233,44 @@ impl Usage<'_> {
         }) {
             return None;
         }
-        let (idle, without_gaps) = rules
+        // The end that was watched for the shorter time decides.
+        let IdleTime { total: idle, without_gaps } = rules
             .iter()
             .map(|(object, _)| self.times_since(last_use, ends, object))
-            .reduce(|one, other| (one.0.min(other.0), one.1.min(other.1)))?;
+            .reduce(|one, other| IdleTime {
+                total: one.total.min(other.total),
+                without_gaps: one.without_gaps.min(other.without_gaps),
+            })?;
         let is_gone = rules.iter().any(|(object, rule)| self.is_gone(object, rule, listed));
         let cause = if is_gone {
             Cause::Gone
+        } else if idle >= self.limit.max(1) {
+            Cause::Idle(idle)
         } else {
-            (idle >= self.limit.max(1)).then_some(Cause::Idle(idle))?
+            return None;
         };
-        let reasons = [
-            (
-                Keep::Declared,
-                any(|rule| {
-                    !rule.declared_by.is_empty()
-                        || matches!(rule.provenance, Provenance::Declared | Provenance::Hint)
-                }),
-            ),
-            (
-                Keep::Manual,
-                any(|rule| rule.provenance == Provenance::Manual)
-                    || rules.iter().any(|(object, rule)| prune(object, &[rule], None).is_none()),
-            ),
-            (Keep::Job, !is_gone && self.has_rare_job(ends)),
-            (
-                Keep::Recent,
-                is_gone
-                    && rules.iter().any(|(object, _)| {
-                        self.timeline.time_of(object).since(last_use) < self.limit.min(GRACE)
-                    }),
-            ),
-            (Keep::Gaps, !is_gone && without_gaps < self.limit),
-        ];
-        let keep = reasons.into_iter().find_map(|(keep, holds)| holds.then_some(keep));
+        let is_declared = any(|rule| {
+            !rule.declared_by.is_empty()
+                || matches!(rule.provenance, Provenance::Declared | Provenance::Hint)
+        });
+        let is_manual = any(|rule| rule.provenance == Provenance::Manual)
+            || rules.iter().any(|(object, rule)| prune(object, &[rule], None).is_none());
+        let is_recent = |object: &Resource| {
+            self.timeline.time_of(object).since(last_use) < self.limit.min(GRACE)
+        };
+        let keep = if is_declared {
+            Some(Keep::Declared)
+        } else if is_manual {
+            Some(Keep::Manual)
+        } else if is_gone && rules.iter().any(|(object, _)| is_recent(object)) {
+            Some(Keep::Recent)
+        } else if !is_gone && self.has_rare_job(ends) {
+            Some(Keep::Job)
+        } else if !is_gone && without_gaps < self.limit {
+            Some(Keep::Gaps)
+        } else {
+            None
+        };
         let name = format!(
             "{} -> {} {}",
             text::peer(&ends[0]),
@@ -263,7 +286,7 @@ impl Usage<'_> {
         last: i64,
         [client, server]: &[PeerRef; 2],
         object: &Resource,
-    ) -> (i64, i64) {
+    ) -> IdleTime {
         let recorded = match self.timeline {
             Timeline::AgentUntil(_) => &self.timeline.time_of(object),
             Timeline::Recordings(_) => {
@@ -273,7 +296,7 @@ impl Usage<'_> {
                     .chain(&server.namespace)
                     .find_map(|name| self.active.get(name))
                 else {
-                    return (0, 0);
+                    return IdleTime::default();
                 };
                 time
             }
@@ -290,7 +313,8 @@ impl Usage<'_> {
             .iter()
             .map(|(since, until)| recorded.since(*since) - recorded.since(*until))
             .sum();
-        (recorded.since(last), recorded.since(last) - missing)
+        let total = recorded.since(last);
+        IdleTime { total, without_gaps: total - missing }
     }
 
     /// Whether the objects show the workload of the rule, would show its peer, and do not.
@@ -299,9 +323,11 @@ impl Usage<'_> {
         let Some(peer) = workload_of(&rule.peer).filter(|peer| !index.has_workload(peer)) else {
             return false;
         };
+        // A peer is also missing if its kind or its namespace was not read. That proves nothing.
         let is_listed = listed.iter().any(|kind| *kind.name() == *peer.kind)
             && (index.workload_labels(&peer.namespace).next().is_some()
                 || lacks_namespace(index, &peer.namespace));
+        // A renamed workload with the same labels still needs the rule.
         let has_successor = || {
             rule.selector.as_ref().is_none_or(|own| {
                 !index.selected_by(&peer.namespace, &translation::selector(own).0).is_empty()
@@ -378,10 +404,10 @@ fn key(ends: [&PeerRef; 2], protocol: Protocol, port: Option<u16>) -> Key {
         kind: peer.kind.clone(),
         namespace: peer.namespace.clone(),
         name: peer.name.clone(),
-        address: peer.address.clone().filter(|_| peer.name.is_none()),
+        address: if peer.name.is_none() { peer.address.clone() } else { None },
         ..PeerRef::default()
     };
-    (ends.map(short), protocol, port)
+    Key { ends: ends.map(short), protocol, port }
 }
 
 fn key_of(edge: &ObservedEdge) -> Key {
@@ -409,9 +435,10 @@ fn declared_key(declared: &DeclaredConnection) -> Option<Key> {
         | EndpointPattern::ApiServer
         | EndpointPattern::World => None,
     };
-    Some((
-        [peer(&declared.client)?, peer(&declared.server)?],
-        render::protocol(declared.transport.0),
-        Some(declared.transport.1),
-    ))
+    let (protocol, port) = declared.transport;
+    Some(Key {
+        ends: [peer(&declared.client)?, peer(&declared.server)?],
+        protocol: render::protocol(protocol),
+        port: Some(port),
+    })
 }

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_analysis::connection::{HopEnd, NeededRule, UNUSUAL_PORT, restricted_probes};
+use netenf_analysis::connection::{CallEnds, HopEnd, NeededRule, UNUSUAL_PORT, restricted_probes};
 use netenf_analysis::expected_pods::ExpectedPods;
 use netenf_analysis::hop::Detour;
 use netenf_api::Direction;
@@ -79,8 +79,9 @@ impl<'a> Hops<'a> {
         };
         let host = edge.host();
         for transport in transports {
-            let ways = host.ways(self.index, [&clients, &servers], transport);
-            for rule in NeededRule::on_ways(self.index, [&clients, &servers], transport, &ways) {
+            let ends = CallEnds { clients: &clients, servers: &servers };
+            let ways = host.ways(self.index, ends, transport);
+            for rule in NeededRule::on_ways(self.index, ends, transport, &ways) {
                 self.add_rule(edge, transport.0, &rule);
             }
         }

@@ -136,7 +136,8 @@ impl<'a> Cluster<'a> {
     pub(crate) fn certain_denial(
         &self,
         direction: Direction,
-        (subjects, peers): (&[PossibleEnd], &[PossibleEnd]),
+        subjects: &[PossibleEnd],
+        peers: &[PossibleEnd],
         ports: &TransportSet,
     ) -> Option<&Policy> {
         let denials = subjects.iter().flat_map(|subject| {

@@ -19,7 +19,7 @@ mod scope;
 mod unchecked;
 mod versions;
 
-use narrowing::Snapshot;
+use narrowing::{Change, Snapshot};
 use rerouting::UsedServices;
 use scope::Scope;
 pub use versions::compare_versions;
@@ -125,6 +125,7 @@ impl Before {
             policies.into_iter().flatten().filter(|policy| policy.has_request_rules());
         let (guesses, needed): (Vec<_>, Vec<_>) =
             input.unchecked.iter().partition(|connection| connection.kind == UncheckedKind::Guess);
+        let snapshots = Change { before: &before, after: &after };
         let mut effect = Effect {
             recorded: input.edges.iter().map(|edge| edge.count).sum(),
             denied: denied.collect(),
@@ -136,9 +137,9 @@ impl Before {
             ),
             http_policies: &drafted.changed
                 & &with_requests.map(|policy| policy.object.whole()).collect(),
-            doubts: narrowing::warnings(input.context.index, &needed, [&before, &after], drafted),
+            doubts: narrowing::warnings(input.context.index, &needed, snapshots, drafted),
             widenings: BTreeSet::new(),
-            guesses: narrowing::warnings(input.context.index, &guesses, [&before, &after], drafted),
+            guesses: narrowing::warnings(input.context.index, &guesses, snapshots, drafted),
             // Other policies may change with the draft, such as those that Calico evaluates after it.
             idle: &scope.selecting_nothing & &drafted.objects,
             changes_policies: scope.changes_policies,
@@ -153,6 +154,8 @@ impl Before {
             [&old, &new],
             &after.policies,
         ));
+        // No known pair gains anything, but a wider rule may allow pods that the objects do not
+        // show.
         if effect.allowed.is_empty() && !scope.may_allow_more.is_empty() {
             effect.widenings = unchecked::widenings(input, drafted, &scope, policies, &new);
         }

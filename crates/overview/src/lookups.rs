@@ -100,12 +100,12 @@ pub(crate) fn declared_lookups(
         ..Peer::default()
     };
     let server = Arc::new(ObservedEndpoint { peer: server, labels: None });
-    let by_name = declared.iter().filter(|(position, edge)| {
+    let by_name = declared.iter().filter(|DeclaredEdge { position, edge }| {
         let server = &edge.destination.peer;
         input.declared[*position].host != Host::Address
             && (server.namespace.is_some() || !server.names.is_empty())
     });
-    let lookup = |(position, edge): &DeclaredEdge| {
+    let lookup = |DeclaredEdge { position, edge }: &DeclaredEdge| {
         let client = client_of(edge)?;
         let member = &cluster.members[client];
         if member.is_host_network || !done.insert(client) {

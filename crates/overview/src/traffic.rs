@@ -52,7 +52,26 @@ pub(crate) struct Link<'a> {
 }
 
 /// A declared connection, with its position in the input.
-pub(crate) type DeclaredEdge = (usize, ObservedEdge);
+pub(crate) struct DeclaredEdge {
+    pub(crate) position: usize,
+    pub(crate) edge: ObservedEdge,
+}
+
+/// A connection to evaluate.
+#[derive(Clone, Copy)]
+pub(crate) struct EdgeCall<'a> {
+    pub(crate) edge: &'a ObservedEdge,
+    /// What the client calls the server; `None` for a recorded connection.
+    pub(crate) host: Option<&'a Host>,
+}
+
+/// What the policies do with an [`EdgeCall`]. Verdicts are large: in boxes they are not held twice while
+/// they move to their links.
+pub(crate) struct Evaluated<'a> {
+    pub(crate) verdict: Box<EdgeVerdict<'a>>,
+    /// Set for a declared connection between known pods.
+    pub(crate) way: Option<Box<Way>>,
+}
 
 /// What tells recorded connections apart.
 type Key = ([Option<Arc<str>>; 6], [Option<IpAddr>; 2], Protocol, u16);
@@ -68,16 +87,19 @@ impl<'a> Traffic<'a> {
         let mut edges: Vec<Cow<'a, ObservedEdge>> = input.edges.iter().map(Cow::Borrowed).collect();
         let mut violations = place_violations(cluster, &mut edges);
         let mut declarations = vec![None; edges.len()];
-        for (position, edge) in declared_edges(cluster) {
+        for DeclaredEdge { position, edge } in declared_edges(cluster) {
             edges.push(Cow::Owned(edge));
             declarations.push(Some(&input.declared[position]));
         }
         let hosts = declarations.iter().map(|declared| declared.map(|declared| &declared.host));
-        let borrowed: Vec<_> = edges.iter().map(|edge| &**edge).zip(hosts).collect();
+        let borrowed: Vec<_> =
+            edges.iter().zip(hosts).map(|(edge, host)| EdgeCall { edge, host }).collect();
         let verdicts = verdicts(cluster, &borrowed);
         let mut by_rule: HashMap<*const Rule, Vec<usize>> = HashMap::default();
         let mut links = Vec::with_capacity(edges.len());
-        for (position, (edge, (verdict, way))) in edges.into_iter().zip(verdicts).enumerate() {
+        for (position, (edge, Evaluated { verdict, way })) in
+            edges.into_iter().zip(verdicts).enumerate()
+        {
             for rule in &verdict.matching {
                 by_rule.entry(*rule).or_default().push(position);
             }
@@ -130,20 +152,17 @@ impl Link<'_> {
     }
 }
 
-/// The verdict on each edge. A declared one comes with what its client calls the server.
-pub(crate) fn verdicts<'c>(
-    cluster: &'c Cluster<'_>,
-    edges: &[(&ObservedEdge, Option<&Host>)],
-) -> Vec<(Box<EdgeVerdict<'c>>, Option<Box<Way>>)> {
+/// The verdict on each edge.
+pub(crate) fn verdicts<'c>(cluster: &'c Cluster<'_>, edges: &[EdgeCall<'_>]) -> Vec<Evaluated<'c>> {
     let (mut calls, mut others) = (HashMap::default(), Vec::new());
-    for (position, &(edge, host)) in edges.iter().enumerate() {
+    for (position, &EdgeCall { edge, host }) in edges.iter().enumerate() {
         match host.and_then(|host| call::evaluate(cluster, edge, host)) {
             Some((verdict, way)) => drop(calls.insert(position, (verdict, Some(Box::new(way))))),
             None => others.push(edge),
         }
     }
     let mut others = recorded::verdicts(&cluster.monitor, cluster.index, &others);
-    let verdicts = edges.iter().enumerate().map_while(|(position, &(edge, host))| {
+    let verdicts = edges.iter().enumerate().map_while(|(position, &EdgeCall { edge, host })| {
         calls.remove(&position).or_else(|| {
             let mut verdict = others.next()?;
             if host.is_some() && !verdict.is_denied() {
@@ -156,15 +175,15 @@ pub(crate) fn verdicts<'c>(
             Some((verdict, None))
         })
     });
-    // Verdicts are large. In boxes they are not held twice while they move to their links.
-    verdicts.map(|(verdict, way)| (Box::new(verdict), way)).collect()
+    verdicts.map(|(verdict, way)| Evaluated { verdict: Box::new(verdict), way }).collect()
 }
 
 /// The declared connections whose ends are known.
 pub(crate) fn declared_edges<'c>(
     cluster: &'c Cluster<'_>,
 ) -> impl Iterator<Item = DeclaredEdge> + 'c {
-    edges_with_known_client(cluster).filter(|(_, edge)| is_known(cluster, &edge.destination.peer))
+    edges_with_known_client(cluster)
+        .filter(|declared| is_known(cluster, &declared.edge.destination.peer))
 }
 
 /// The declared connections whose client is known.
@@ -174,7 +193,11 @@ pub(crate) fn edges_with_known_client<'c>(
     let numbered = cluster.input.declared.iter().zip(0..).enumerate();
     numbered.filter_map(|(position, (declared, number))| {
         let edge = declared_edge(cluster, declared, number)?;
-        is_known(cluster, &edge.source.peer).then_some((position, edge))
+        if is_known(cluster, &edge.source.peer) {
+            Some(DeclaredEdge { position, edge })
+        } else {
+            None
+        }
     })
 }
 
@@ -215,7 +238,7 @@ fn place_violations<'a>(
 fn key(edge: &ObservedEdge) -> Key {
     let (from, to) = (&edge.source.peer, &edge.destination.peer);
     let names = [&from.kind, &from.namespace, &from.name, &to.kind, &to.namespace, &to.name];
-    let address = |peer: &Peer| peer.address.filter(|_| peer.name.is_none());
+    let address = |peer: &Peer| if peer.name.is_none() { peer.address } else { None };
     (names.map(Option::clone), [address(from), address(to)], edge.protocol, edge.port)
 }
 

@@ -5,12 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use foldhash::{HashMap, HashSet};
 use netenf_analysis::connection::dns::DnsVerdict;
 use netenf_analysis::monitor::EdgeVerdict;
-use netenf_analysis::preflight::Host;
+use netenf_analysis::preflight::{DeclaredConnection, Host};
 use netenf_learn::PeerType;
 use netenf_learn::proposal::{ObservedEdge, Peer};
 use netenf_policy::{
     Action, DecisionReason, Direction, ExplainedDecision, PolicyObject, Protocol, RequestFilters,
-    RuleId,
 };
 
 use crate::cluster::Cluster;
@@ -18,7 +17,8 @@ use crate::input::Input;
 use crate::lookups::{Lookup, declared_lookups, find_dns, unlisted_names};
 use crate::rule;
 use crate::traffic::{
-    DeclaredEdge, edges_with_known_client, is_known, refused_lookup, unknown_address, verdicts,
+    DeclaredEdge, EdgeCall, Evaluated, edges_with_known_client, is_known, refused_lookup,
+    unknown_address, verdicts,
 };
 
 /// Why the policies in force do not allow a connection.
@@ -66,15 +66,30 @@ pub struct Outcomes {
     pub declared: BTreeMap<usize, Declared>,
 }
 
-/// The kind, the namespace and the name of an end; for an outside one its domain name.
-type End<'a> = [Option<&'a str>; 3];
+/// What a declared connection has in common with a recorded one.
+#[derive(PartialEq, Eq, Hash)]
+struct Key<'a> {
+    client: End<'a>,
+    server: End<'a>,
+    protocol: Protocol,
+    port: u16,
+}
+
+/// An end of a connection. One outside the cluster has only its domain name.
+#[derive(Default, PartialEq, Eq, Hash)]
+struct End<'a> {
+    kind: Option<&'a str>,
+    namespace: Option<&'a str>,
+    name: Option<&'a str>,
+}
 
 impl Declared {
     /// What it has in common with the same connection after the objects changed.
     pub(crate) fn key(&self) -> impl Ord + use<> {
         let ObservedEdge { source, destination, protocol, port, .. } = &self.edge;
         let ends = [&source.peer, &destination.peer].map(|peer| {
-            let address = peer.address.filter(|_| peer.names.is_empty());
+            // The address beside a name is a stand-in, which may differ after the change.
+            let address = if peer.names.is_empty() { peer.address } else { None };
             (
                 [&peer.kind, &peer.namespace, &peer.name].map(Option::clone),
                 peer.names.clone(),
@@ -92,41 +107,60 @@ impl Outcome {
         edge: &ObservedEdge,
         verdict: &EdgeVerdict<'_>,
     ) -> Self {
-        let denials = || verdict.denials().filter(|(_, side)| !side.is_staged);
-        let doubtful = denials().filter(|_| verdict.doubt.is_some());
-        Self {
-            denial: denial(verdict),
-            denying: denials().map(|(direction, _)| direction).collect(),
-            candidates: doubtful
-                .flat_map(|side| unknown_address::candidates_for_pod(cluster, edge, side))
-                .cloned()
-                .collect(),
-            ..self
+        let mut outcome = Self { denial: denial(verdict), ..self };
+        for (direction, side) in verdict.denials().filter(|(_, side)| !side.is_staged) {
+            outcome.denying.push(direction);
+            if verdict.doubt.is_some() {
+                let candidates =
+                    unknown_address::candidates_for_pod(cluster, edge, direction, side);
+                outcome.candidates.extend(candidates.into_iter().cloned());
+            }
         }
+        outcome
     }
 
     /// Why the connection is or may be worse off than `before`. The content of HTTP rules is not
     /// evaluated, so those of `changed` objects count as new.
     pub fn new_denial(&self, before: &Self, changed: &BTreeSet<PolicyObject>) -> Option<Denial> {
+        // What is certainly denied already cannot break.
         if before.denial.as_ref().is_some_and(|old| old.is_certain) {
             return None;
         }
+        if let Some(denial) = &self.denial
+            && (denial.is_certain || before.denial.is_none() || self.is_less_likely_than(before))
+        {
+            return Some(denial.clone());
+        }
+        // The verdict is no worse than before, but a lookup or some requests may fail now.
+        let reason =
+            self.new_unlisted_name(before).or_else(|| self.new_request_filter(before, changed))?;
+        Some(Denial { is_certain: false, reason })
+    }
+
+    /// Whether a connection that was in doubt has lost a way to be allowed. A rule that shrinks from
+    /// 10.0.0.0/8 to 10.1.0.0/16 may lose the unknown address, and one that grows cannot.
+    fn is_less_likely_than(&self, before: &Self) -> bool {
         let is_kept = |old| self.candidates.iter().any(|new| unknown_address::covers(new, old));
-        let is_new = |own: &&Denial| {
-            own.is_certain
-                || before.denial.is_none()
-                || self.denying.iter().any(|side| !before.denying.contains(side))
-                || !before.candidates.iter().all(is_kept)
-        };
-        let of_name = || {
-            let name = self.unlisted.iter().find(|name| !before.unlisted.contains(name))?;
-            Some(format!("no DNS rule of Cilium allows looking up {name}"))
-        };
-        let of_filter = |(stage, rules): (_, &Vec<RuleId>)| {
+        self.denying.iter().any(|side| !before.denying.contains(side))
+            || !before.candidates.iter().all(is_kept)
+    }
+
+    fn new_unlisted_name(&self, before: &Self) -> Option<String> {
+        let name = self.unlisted.iter().find(|name| !before.unlisted.contains(name))?;
+        Some(format!("no DNS rule of Cilium allows looking up {name}"))
+    }
+
+    fn new_request_filter(
+        &self,
+        before: &Self,
+        changed: &BTreeSet<PolicyObject>,
+    ) -> Option<String> {
+        self.filters.iter().find_map(|(stage, rules)| {
             let Some(old_rules) = before.filters.get(stage) else {
                 let policy = rules.first()?.policy.whole();
                 return Some(format!("HTTP rules of {policy} let only some requests pass"));
             };
+            // A request can only be lost by a change to a rule that allowed it, or to one that denies now.
             let allowed = old_rules.iter().filter(|rule| rule.action != Action::Deny);
             let denied = rules.iter().filter(|rule| rule.action == Action::Deny);
             let mut policies = allowed.chain(denied).map(|rule| rule.policy.whole());
@@ -134,10 +168,7 @@ impl Outcome {
                 "the HTTP rules of {} may change",
                 policies.find(|policy| changed.contains(policy))?
             ))
-        };
-        let of_requests = || self.filters.iter().find_map(of_filter);
-        let doubt = || Some(Denial { is_certain: false, reason: of_name().or_else(of_requests)? });
-        self.denial.as_ref().filter(is_new).cloned().or_else(doubt)
+        })
     }
 }
 
@@ -150,88 +181,116 @@ pub fn evaluate(input: &Input<'_>) -> Outcomes {
 
 fn recorded(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> Vec<Outcome> {
     let input = cluster.input;
-    let hosts = declared
-        .iter()
-        .flat_map(|(position, edge)| keys(edge).map(|key| (key, &input.declared[*position].host)));
-    let hosts: HashMap<_, _> = hosts.collect();
-    let host = |edge| keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
-    let edges: Vec<_> = input.edges.iter().map(|edge| (edge, host(edge))).collect();
-    let verdicts =
-        verdicts(cluster, &input.edges.iter().map(|edge| (edge, None)).collect::<Vec<_>>());
-    let judged = outcomes(cluster, &edges).zip(verdicts);
-    judged
-        .zip(input.edges)
-        .map(|((outcome, (verdict, _)), edge)| outcome.with_verdict(cluster, edge, &verdict))
-        .collect()
+    // A recording does not show by which name the client called a Service, and a manifest does.
+    let mut hosts = HashMap::default();
+    for DeclaredEdge { position, edge } in declared {
+        hosts.extend(keys(edge).map(|key| (key, &input.declared[*position].host)));
+    }
+    let calls: Vec<_> = input.edges.iter().map(|edge| EdgeCall { edge, host: None }).collect();
+    let evaluated = verdicts(cluster, &calls).into_iter().zip(request_filters(cluster, &calls));
+    let mut outcomes = Vec::new();
+    for (edge, (Evaluated { verdict, .. }, filters)) in input.edges.iter().zip(evaluated) {
+        let host = keys(edge).find_map(|key| hosts.get(&key).copied()).unwrap_or(&Host::Unknown);
+        let unlisted = unlisted_names(cluster, edge, host);
+        let outcome = Outcome { unlisted, filters, ..Outcome::default() };
+        outcomes.push(outcome.with_verdict(cluster, edge, &verdict));
+    }
+    outcomes
 }
 
 fn declared(cluster: &Cluster<'_>, declared: &[DeclaredEdge]) -> BTreeMap<usize, Declared> {
+    let mut found = BTreeMap::new();
     if declared.is_empty() {
-        return BTreeMap::new();
+        return found;
     }
     let input = cluster.input;
     let recorded: HashSet<_> = input.edges.iter().flat_map(keys).collect();
     let is_recorded = |edge| keys(edge).any(|key| recorded.contains(&key));
-    let (edges, mut to_unknown_pods): (Vec<_>, Vec<_>) =
-        declared.iter().partition(|(_, edge)| is_known(cluster, &edge.destination.peer));
-    to_unknown_pods.retain(|(_, edge)| !is_recorded(edge));
-    let with_hosts: Vec<_> =
-        edges.iter().map(|(position, edge)| (edge, &input.declared[*position].host)).collect();
-    let calls: Vec<_> = with_hosts.iter().map(|&(edge, host)| (edge, Some(host))).collect();
-    let judged = edges.iter().zip(verdicts(cluster, &calls)).zip(outcomes(cluster, &with_hosts));
-    let unrecorded = judged.filter(|(((_, edge), (_, way)), _)| {
-        !is_recorded(edge) || way.as_ref().is_some_and(|way| way.has_detour)
-    });
-    let all = unrecorded.map(|(((position, edge), (verdict, way)), outcome)| {
-        let mut outcome = outcome.with_verdict(cluster, edge, &verdict);
-        if let Some(denial) = &mut outcome.denial
-            && let Some(detour) = way.and_then(|way| way.ports.detour)
-        {
-            denial.reason += &format!("; {detour}");
+    let (to_known, to_unknown_pods): (Vec<_>, Vec<_>) =
+        declared.iter().partition(|declared| is_known(cluster, &declared.edge.destination.peer));
+    let calls: Vec<_> = to_known
+        .iter()
+        .map(|declared| EdgeCall {
+            edge: &declared.edge,
+            host: Some(&input.declared[declared.position].host),
+        })
+        .collect();
+    let evaluated = verdicts(cluster, &calls).into_iter().zip(request_filters(cluster, &calls));
+    for (DeclaredEdge { position, edge }, (evaluated, filters)) in
+        to_known.into_iter().zip(evaluated)
+    {
+        // The recorded connection stands for the declared one, unless that has hops which the
+        // recording does not show, such as the tunnel of a mesh.
+        let has_detour = evaluated.way.as_ref().is_some_and(|way| way.has_detour);
+        if is_recorded(edge) && !has_detour {
+            continue;
         }
-        let denying = verdict.denials().find(|(_, side)| !side.is_staged);
-        let doubtful = verdict.egress.as_ref().filter(|_| verdict.doubt.is_some());
-        let denying = denying.or(doubtful.map(|side| (Direction::Egress, side)));
-        let candidates = denying.map(|side| unknown_address::candidates(cluster, edge, side));
-        if let Some(candidates) = candidates.filter(|candidates| !candidates.is_empty()) {
-            outcome.candidates.extend(candidates.into_iter().cloned());
-            let reason = unknown_address::DOUBT.to_owned();
-            outcome.denial = Some(Denial { is_certain: false, reason });
+        let DeclaredConnection { host, place, .. } = &input.declared[*position];
+        let outcome = declared_outcome(cluster, edge, host, &evaluated, filters);
+        found.insert(*position, Declared { edge: edge.clone(), place: place.clone(), outcome });
+    }
+    // Without the pods of the server, only the lookup of its name can be judged.
+    for DeclaredEdge { position, edge } in to_unknown_pods {
+        if is_recorded(edge) {
+            continue;
         }
-        if !verdict.is_denied()
-            && let Some(reason) = refused_lookup(cluster, edge, &input.declared[*position].host)
-        {
-            outcome.denial = Some(Denial { is_certain: true, reason });
-        }
-        let place = input.declared[*position].place.clone();
-        (*position, Declared { edge: edge.clone(), place, outcome })
-    });
-    let all = all.chain(to_unknown_pods.into_iter().map(|(position, edge)| {
-        let connection = &input.declared[*position];
-        let unlisted = unlisted_names(cluster, edge, &connection.host);
-        let outcome = Outcome { unlisted, ..Outcome::default() };
-        (*position, Declared { edge: edge.clone(), place: connection.place.clone(), outcome })
-    }));
-    let lookups = declared_lookups(cluster, &find_dns(cluster), declared);
-    all.chain(lookups.into_iter().map(|lookup| to_declared(input, lookup))).collect()
+        let DeclaredConnection { host, place, .. } = &input.declared[*position];
+        let outcome =
+            Outcome { unlisted: unlisted_names(cluster, edge, host), ..Outcome::default() };
+        found.insert(*position, Declared { edge: edge.clone(), place: place.clone(), outcome });
+    }
+    for lookup in declared_lookups(cluster, &find_dns(cluster), declared) {
+        // Lookups are numbered after the declared connections.
+        found.insert(input.declared.len() + lookup.declared, to_declared(input, lookup));
+    }
+    found
 }
 
-/// The outcome of each edge, without its denial.
-fn outcomes(
+fn declared_outcome(
     cluster: &Cluster<'_>,
-    edges: &[(&ObservedEdge, &Host)],
-) -> impl Iterator<Item = Outcome> {
-    let borrowed: Vec<&ObservedEdge> = edges.iter().map(|(edge, _)| *edge).collect();
-    let filters = cluster.monitor.request_filters(cluster.index, &borrowed);
-    edges.iter().zip(filters).map(move |((edge, host), filters)| Outcome {
-        unlisted: unlisted_names(cluster, edge, host),
-        filters,
-        ..Outcome::default()
-    })
+    edge: &ObservedEdge,
+    host: &Host,
+    Evaluated { verdict, way }: &Evaluated<'_>,
+    filters: RequestFilters,
+) -> Outcome {
+    let unlisted = unlisted_names(cluster, edge, host);
+    let mut outcome =
+        Outcome { unlisted, filters, ..Outcome::default() }.with_verdict(cluster, edge, verdict);
+    if let Some(denial) = &mut outcome.denial
+        && let Some(way) = way
+        && let Some(detour) = &way.ports.detour
+    {
+        denial.reason += &format!("; {detour}");
+    }
+    // A manifest has api.example.com, and a rule has 203.0.113.0/24. The name may point there, so
+    // the denial is not certain.
+    let candidates = match (verdict.denials().find(|(_, side)| !side.is_staged), &verdict.egress) {
+        (Some((direction, side)), _) => unknown_address::candidates(cluster, edge, direction, side),
+        (None, Some(egress)) if verdict.doubt.is_some() => {
+            unknown_address::candidates(cluster, edge, Direction::Egress, egress)
+        }
+        (None, _) => Vec::new(),
+    };
+    if !candidates.is_empty() {
+        outcome.candidates.extend(candidates.into_iter().cloned());
+        let reason = unknown_address::DOUBT.to_owned();
+        outcome.denial = Some(Denial { is_certain: false, reason });
+    }
+    // A client that cannot resolve the name never connects, whatever its address is.
+    if !verdict.is_denied()
+        && let Some(reason) = refused_lookup(cluster, edge, host)
+    {
+        outcome.denial = Some(Denial { is_certain: true, reason });
+    }
+    outcome
 }
 
-/// Lookups are numbered after the declared connections.
-fn to_declared(input: &Input<'_>, lookup: Lookup) -> (usize, Declared) {
+fn request_filters(cluster: &Cluster<'_>, calls: &[EdgeCall<'_>]) -> Vec<RequestFilters> {
+    let edges: Vec<&ObservedEdge> = calls.iter().map(|call| call.edge).collect();
+    cluster.monitor.request_filters(cluster.index, &edges)
+}
+
+fn to_declared(input: &Input<'_>, lookup: Lookup) -> Declared {
     let (denial, candidates) = match lookup.verdict {
         DnsVerdict::Allowed => (None, Vec::new()),
         DnsVerdict::Denied(direction, decision) => {
@@ -244,24 +303,36 @@ fn to_declared(input: &Input<'_>, lookup: Lookup) -> (usize, Declared) {
     };
     let place = input.declared[lookup.declared].place.clone();
     let outcome = Outcome { denial, candidates, ..Outcome::default() };
-    (input.declared.len() + lookup.declared, Declared { edge: lookup.edge, place, outcome })
+    Declared { edge: lookup.edge, place, outcome }
 }
 
-/// What a declared connection has in common with a recorded one.
-fn keys(edge: &ObservedEdge) -> impl Iterator<Item = (End<'_>, End<'_>, Protocol, u16)> {
+/// One key for each name of the server.
+fn keys(edge: &ObservedEdge) -> impl Iterator<Item = Key<'_>> {
     fn end(peer: &Peer) -> End<'_> {
-        [&peer.kind, &peer.namespace, &peer.name].map(Option::as_deref)
+        End {
+            kind: peer.kind.as_deref(),
+            namespace: peer.namespace.as_deref(),
+            name: peer.name.as_deref(),
+        }
     }
     let server = &edge.destination.peer;
-    let names = server.names.iter().map(|name| [None, None, Some(&**name)]);
-    let own = Some(end(server)).filter(|_| PeerType::from(&server.kind) != PeerType::External);
-    names.chain(own).map(|server| (end(&edge.source.peer), server, edge.protocol, edge.port))
+    let names = server.names.iter().map(|name| End { name: Some(&**name), ..End::default() });
+    // By their kind alone, all servers outside the cluster would be the same one.
+    let own =
+        if PeerType::from(&server.kind) == PeerType::External { None } else { Some(end(server)) };
+    names.chain(own).map(|server| Key {
+        client: end(&edge.source.peer),
+        server,
+        protocol: edge.protocol,
+        port: edge.port,
+    })
 }
 
 fn denial(verdict: &EdgeVerdict<'_>) -> Option<Denial> {
     if let Some(doubt) = &verdict.doubt {
         return Some(Denial { is_certain: false, reason: doubt.to_string() });
     }
+    // A staged policy only monitors.
     let (direction, side) = verdict.denials().find(|(_, side)| !side.is_staged)?;
     Some(certain(direction, &side.decision))
 }

@@ -247,8 +247,13 @@ fn scope<S: StoreView>(
             AllowScope::Entity { selector: None }
         }
         (AllowBy::Narrowest | AllowBy::Peer, AllowScope::NodePort(_)) => {
-            let client = peer(object, id).filter(|_| object.direction() == Some(Direction::Egress));
-            AllowScope::NodePort(client.map_or(Ok(Vec::new()), |peer| servers_behind(store, peer))?)
+            if object.direction() == Some(Direction::Egress)
+                && let Some(node_port) = peer(object, id)
+            {
+                AllowScope::NodePort(servers_behind(store, node_port)?)
+            } else {
+                AllowScope::NodePort(Vec::new())
+            }
         }
         (AllowBy::Addresses, _) | (AllowBy::Narrowest, AllowScope::Addresses) => {
             AllowScope::Addresses

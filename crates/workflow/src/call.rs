@@ -8,7 +8,9 @@ use std::fmt;
 
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::monitor::{DeniedTraffic, to_violation};
-use netenf_analysis::preflight::{Outlook, end_name, find_uncovered};
+use netenf_analysis::preflight::{
+    DeniedDeclaration, KnownConnections, Outlook, end_name, find_uncovered,
+};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::{Direction, Mode, PeerRef, Protocol, UncoveredPeer, Violation};
 use netenf_learn::wording::list_some;
@@ -176,8 +178,11 @@ impl Call {
     /// The call of an uncovered item; `None` if its object has no direction.
     fn of_item(object: &Resource, item: &UncoveredPeer) -> Option<Self> {
         // An item that was never seen comes from a manifest, and has a decision of its own.
-        let network = hidden_network::of_address(object, &item.peer, (item.protocol, item.port))
-            .filter(|_| item.first_seen.is_some());
+        let network = if item.first_seen.is_some() {
+            hidden_network::of_address(object, &item.peer, (item.protocol, item.port))
+        } else {
+            None
+        };
         let (client, server) = render::learned_direction(object.direction()?)
             .subject_and_peer(subject(object), network.unwrap_or(&item.peer).clone());
         Some(Self::new(client, server, item.protocol, item.port))
@@ -212,7 +217,10 @@ impl Call {
     pub(crate) fn shown_names(&self) -> (String, String) {
         let (client, server) = self.names();
         let known = list_some(&self.known_peers, 3);
-        match hidden_network::hidden_end(self).filter(|_| !known.is_empty()) {
+        if known.is_empty() {
+            return (client, server);
+        }
+        match hidden_network::hidden_end(self) {
             Some(Direction::Ingress) => (known, server),
             Some(Direction::Egress) => (client, known),
             None => (client, server),
@@ -312,8 +320,13 @@ impl Calls {
         for denied in find_denied(stored, policies, traffic).0 {
             calls.add_denied(by_name[&denied.policy], &denied, index);
         }
-        let outlook = Outlook::new(stored, policies, index, (edges, declared), unchecked);
-        for (declaration, policy) in outlook.denied_declarations(declared) {
+        let outlook = Outlook::new(
+            stored,
+            policies,
+            index,
+            KnownConnections { recorded: edges, declared, unchecked },
+        );
+        for DeniedDeclaration { declaration, policy } in outlook.denied_declarations(declared) {
             let Some(call) = peer::declared_call(declaration, index) else { continue };
             let (policy, call) = (by_name[policy], calls.get_or_insert(call));
             call.declared_in.get_or_insert_with(|| declaration.place.clone());

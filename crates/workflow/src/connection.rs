@@ -59,6 +59,7 @@ pub fn allow_connections<S: StoreView>(
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut changes) = (Plan::default(), Changes::default());
     for mut calls in find(store, traffic, connections)? {
+        // One ID stands for all ports of a scan. They can be blocked together, but not allowed.
         let [call] = &mut calls[..] else {
             let (client, server) = calls[0].names();
             let message = format!("{client} -> {server} has {} ports, as a scan does", calls.len());
@@ -85,6 +86,7 @@ pub fn allow_connections<S: StoreView>(
     let deleted = std::mem::take(&mut changes.deleted);
     let mut reversed = BTreeSet::new();
     for Changed { before, after, ids } in changes.into_ordered() {
+        // A new rule for a network may also cover a connection that a person had blocked.
         reversed.extend(kept_blocked(&before).difference(&kept_blocked(&after)).cloned());
         let (key, ids) = (after.key(), summary(&ids));
         let is_new = store.find(&key).is_none();
@@ -143,8 +145,10 @@ pub fn connections_of_new_workloads(
         // An ambiguous ID gets its error from the other way to allow.
         let (Some(policy), None) = (matching.next(), matching.next()) else { return None };
         let found = policy.listed_violations().find(|known| is_wanted(&known.id))?;
-        is_default_deny(policy)
-            .then(|| ConnectionRef::Id(ConnectionKey::of_violation(policy, found).id()))
+        if !is_default_deny(policy) {
+            return None;
+        }
+        Some(ConnectionRef::Id(ConnectionKey::of_violation(policy, found).id()))
     };
     ids.iter().map(connection).collect()
 }
@@ -273,7 +277,7 @@ fn find(
         let mut calls = match connection {
             ConnectionRef::Id(id) => find_id(store, &by_id, id)?,
             ConnectionRef::Ends { client, server, transport } => {
-                let call = typed_call(store, index, [client, server], *transport)?;
+                let call = typed_call(store, index, client, server, *transport)?;
                 vec![known.get(&call).cloned().unwrap_or(call)]
             }
         };
@@ -311,7 +315,8 @@ fn find_id(
 fn typed_call(
     store: &impl StoreView,
     index: &Index,
-    [client, server]: [&EndpointPattern; 2],
+    client: &EndpointPattern,
+    server: &EndpointPattern,
     (protocol, port): (Protocol, u16),
 ) -> Result<Call, RequestError> {
     let peer = |pattern: &EndpointPattern, direction| {

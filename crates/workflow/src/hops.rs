@@ -1,6 +1,6 @@
 //! Completes new rules with what the network needs on their routes.
 
-use netenf_analysis::connection::{HopEnd, NeededRule, Via};
+use netenf_analysis::connection::{CallEnds, HopEnd, NeededRule, Via};
 use netenf_analysis::fit::workload_of;
 use netenf_analysis::recorded_traffic::subject;
 use netenf_api::{Backend, Direction, PeerRef, Provenance, RuleEvidence};
@@ -56,8 +56,9 @@ fn needed_rules(
     let direction = render::learned_direction(object.direction()?);
     let (clients, servers) = direction.subject_and_peer(&own[..], &peers[..]);
     let transport = (render::port_protocol(allowed.protocol)?, allowed.port?);
-    let ways = Via::declared(index, [clients, servers], transport, &[]);
-    let rules = NeededRule::on_ways(index, [clients, servers], transport, &ways).into_iter();
+    let ways = Via::declared(index, CallEnds { clients, servers }, transport, &[]);
+    let rules =
+        NeededRule::on_ways(index, CallEnds { clients, servers }, transport, &ways).into_iter();
     Some(rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own).collect())
 }
 
@@ -67,12 +68,15 @@ fn endpoints(index: &Index, peer: &PeerRef) -> Option<Vec<Endpoint>> {
     if blocks.is_empty() {
         return index.endpoints_of(&workload_of(peer)?);
     }
+    if !index.has_node_tunnels() {
+        return None;
+    }
     // A rule for all outside addresses excepts those of the nodes.
     let is_allowed =
         |address| blocks.iter().any(|block| block.prefix_len() > 0 && block.contains(&address));
     let mut nodes = index.node_endpoints();
     nodes.retain(|node| node.addresses().iter().copied().any(is_allowed));
-    index.has_node_tunnels().then_some(nodes)
+    Some(nodes)
 }
 
 /// The evidence for a needed rule; `None` if the `allowed` one is enough.

@@ -22,7 +22,9 @@ use crate::connection::{open, with_decision};
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
-use crate::promote::{PromoteRequest, promote_selected, unevaluated_violations};
+use crate::promote::{
+    Candidate, Preflight, PromoteRequest, promote_selected, unevaluated_violations,
+};
 use crate::store_view::StoreView;
 
 mod dns_proxy;
@@ -147,9 +149,13 @@ pub fn protect_namespace<S: StoreView>(
     let coverage = NamespaceCoverage::new(&neighbors);
     let watched: Vec<Resource> =
         promotions.iter().map(|promotion| coverage.apply_to(&promotion.object)).collect();
-    let pairs: Vec<_> =
-        watched.iter().zip(promotions.iter().map(|promotion| &promotion.policy)).collect();
-    let (checks, notes) = request.run_preflight((store, store.objects()), traffic, &pairs);
+    let candidates: Vec<_> = watched
+        .iter()
+        .zip(promotions.iter())
+        .map(|(object, promotion)| Candidate { object, policy: &promotion.policy })
+        .collect();
+    let Preflight { checks, warnings: notes } =
+        request.run_preflight(store, store.objects(), traffic, &candidates);
     let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
     let has_flows = neighbors.iter().copied().any(has_flows);
     for (object, mut checks) in watched.iter().zip(checks) {
@@ -378,7 +384,11 @@ fn add_recorded_rules<S: StoreView>(
                 && entry.item.selector.is_some()
                 && entry.opening == Opening::Narrowest
         });
-        for entry in call.entries.iter().filter(|_| is_learnable) {
+        // A call that is only declared, or that needs a wider rule, is left to a person.
+        if !is_learnable {
+            continue;
+        }
+        for entry in &call.entries {
             let Some(policy) = new.iter_mut().find(|policy| policy.key() == entry.object) else {
                 continue;
             };

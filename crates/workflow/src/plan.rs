@@ -67,11 +67,14 @@ impl Plan {
     /// An error that sums up the failed checks, if there are any.
     pub fn preflight_error(&self) -> Option<UserMessage> {
         let mut keys: Vec<&ResourceKey> = self.failed_checks().map(|(key, _)| key).collect();
+        if keys.is_empty() {
+            return None;
+        }
         let checks = pluralize(keys.len(), "check");
         keys.dedup();
         let names: Vec<&str> = keys.iter().map(|key| key.name.as_str()).collect();
         let text = format!("not promoted: {checks} failed ({})", names.join(", "));
-        (!keys.is_empty()).then(|| Level::Error.message(text))
+        Some(Level::Error.message(text))
     }
 
     /// An error for each check that failed, with its objects.
@@ -158,7 +161,10 @@ impl Plan {
 
 /// Says what to change in Git, if a tool would undo the change of a spec.
 fn warn_of_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
-    let tool = delivered_by(before.metadata()).filter(|_| !before.has_same_spec(after))?;
+    let tool = delivered_by(before.metadata())?;
+    if before.has_same_spec(after) {
+        return None;
+    }
     let key = before.key();
     let command = |command: Command| command_for(command, &key);
     let change: Advice = match after.mode() {

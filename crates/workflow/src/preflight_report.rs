@@ -10,7 +10,7 @@ use netenf_proposals::text::pluralize;
 
 use crate::default_deny::is_default_deny;
 use crate::message::{Level, UserMessage};
-use crate::promote::PromoteRequest;
+use crate::promote::{Candidate, PromoteRequest};
 use crate::store_view::StoreView;
 
 /// The most warnings about policies; the others are counted.
@@ -23,11 +23,12 @@ pub fn preflight_warnings(
     traffic: &RecordedTraffic,
 ) -> Vec<UserMessage> {
     let own = objects.iter().filter(|object| !is_default_deny(object));
-    let pairs: Vec<_> = own.map(|object| (*object, *object)).collect();
-    let (checks, _) =
-        PromoteRequest::default().run_preflight((store, store.objects()), traffic, &pairs);
+    let candidates: Vec<_> = own.map(|&object| Candidate { object, policy: object }).collect();
+    let checks = PromoteRequest::default()
+        .run_preflight(store, store.objects(), traffic, &candidates)
+        .checks;
     let (mut warnings, mut listed) = (Vec::new(), BTreeSet::new());
-    for ((object, _), checks) in pairs.into_iter().zip(checks) {
+    for (Candidate { object, .. }, checks) in candidates.into_iter().zip(checks) {
         let key = object.key();
         let mut lines = Vec::new();
         if object.as_proposal().is_some() && !lifecycle::has_rules(object) {

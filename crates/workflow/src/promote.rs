@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight::{
-    self, Check, CheckName, CheckResult, ClusterChecks, Outlook, PreflightInput, RecordedWorkloads,
-    Requirements,
+    self, Check, CheckName, CheckResult, ClusterChecks, KnownConnections, Outlook, PreflightInput,
+    RecordedWorkloads, Requirements,
 };
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::root_policy::find_reach;
@@ -67,6 +67,22 @@ pub(crate) struct Promotion<'a> {
     checks: Vec<Check>,
 }
 
+/// What a preflight checks.
+#[derive(Clone, Copy)]
+pub(crate) struct Candidate<'a> {
+    /// The proposal or policy, with what is known about its traffic.
+    pub(crate) object: &'a Resource,
+    /// The policy that it becomes.
+    pub(crate) policy: &'a Resource,
+}
+
+/// The result of a preflight.
+pub(crate) struct Preflight {
+    /// The checks of each candidate, in their order.
+    pub(crate) checks: Vec<Vec<Check>>,
+    pub(crate) warnings: Vec<UserMessage>,
+}
+
 /// Promotes the `selected` objects. `read_traffic` is only called if there is a preflight.
 ///
 /// One refused object prevents all changes to protect mode, unless the request skips it. Changes
@@ -114,9 +130,8 @@ pub(crate) fn promote_selected<S: StoreView>(
         }
     }
     let protects = request.mode == Mode::Protect;
-    let traffic = (protects && (!promotions.is_empty() || request.adds_default_deny))
-        .then(read_traffic)
-        .transpose()?;
+    let needs_traffic = protects && (!promotions.is_empty() || request.adds_default_deny);
+    let traffic = if needs_traffic { Some(read_traffic()?) } else { None };
     if let Some(traffic) = &traffic {
         request.reviewed.iter().try_for_each(|seen| refuse_new_violations(store, seen))?;
         request.check_until_stable(store, traffic, &mut promotions, &mut plan);
@@ -125,16 +140,20 @@ pub(crate) fn promote_selected<S: StoreView>(
         plan.checks.push((promotion.object.key(), std::mem::take(&mut promotion.checks)));
     }
     plan.warnings.extend(refusals);
-    if request.skips_failed || !(protects && plan.has_errors()) {
-        promotions.retain(|promotion| promotion.object.mode() != Some(Mode::Protect));
-        request.add_operations(store, promotions, &mut plan);
-        if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_some()) {
-            let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
-            plan.warnings.extend(warnings);
-        }
-        if let Some(traffic) = traffic.as_ref().filter(|_| request.revert_after.is_none()) {
-            default_deny::plan(store, selected, traffic, request.adds_default_deny, &mut plan);
-        }
+    // The policies passed together: one may allow what another lacks. So they fail together too.
+    if protects && plan.has_errors() && !request.skips_failed {
+        return Ok(plan);
+    }
+    // Those that protect already were only checked again.
+    promotions.retain(|promotion| promotion.object.mode() != Some(Mode::Protect));
+    request.add_operations(store, promotions, &mut plan);
+    let Some(traffic) = &traffic else { return Ok(plan) };
+    // A trial gets no default-deny. When it ends, another policy may still isolate the pods.
+    if request.revert_after.is_some() {
+        let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
+        plan.warnings.extend(warnings);
+    } else {
+        default_deny::plan(store, selected, traffic, request.adds_default_deny, &mut plan);
     }
     Ok(plan)
 }
@@ -203,6 +222,8 @@ impl PromoteRequest {
             }
             Resource::Policy(policy) => lifecycle::set_mode(policy, self.mode, deny_all),
         };
+        // A policy without rules is built all the same, so that its other checks run. That it
+        // denies everything becomes a check, unless it protects already.
         let (policy, checks) = match promoted(DenyAll::Refuse) {
             _ if object.mode() == Some(Mode::Protect) => (promoted(DenyAll::Accept)?, Vec::new()),
             Err(refusal) if *refusal.reason == RefusalReason::NoRules => {
@@ -257,10 +278,15 @@ impl PromoteRequest {
         plan: &mut Plan,
     ) {
         loop {
-            let pairs: Vec<_> =
-                promotions.iter().map(|promotion| (&promotion.object, &promotion.policy)).collect();
-            let (found, warnings) = self.run_preflight((store, store.objects()), traffic, &pairs);
+            let candidates: Vec<_> = promotions
+                .iter()
+                .map(|promotion| Candidate { object: &promotion.object, policy: &promotion.policy })
+                .collect();
+            let Preflight { checks: found, warnings } =
+                self.run_preflight(store, store.objects(), traffic, &candidates);
             for (promotion, checks) in promotions.iter_mut().zip(found) {
+                // Only this check does not depend on the other policies, so it stays between
+                // rounds.
                 promotion.checks.retain(|check| check.name == CheckName::Rules);
                 promotion.checks.splice(0..0, checks);
             }
@@ -276,28 +302,33 @@ impl PromoteRequest {
         }
     }
 
-    /// The checks of each object and the policy that it becomes, and warnings. They are evaluated together,
-    /// beside `stored`.
+    /// Checks the `candidates` together, beside `stored`.
     pub(crate) fn run_preflight(
         &self,
-        (store, stored): (&impl StoreView, &[Stored]),
+        store: &impl StoreView,
+        stored: &[Stored],
         traffic: &RecordedTraffic,
-        pairs: &[(&Resource, &Resource)],
-    ) -> (Vec<Vec<Check>>, Vec<UserMessage>) {
-        let RecordedTraffic { edges, index, .. } = traffic;
-        let policies: Vec<&Resource> = pairs.iter().map(|(_, policy)| *policy).collect();
+        candidates: &[Candidate<'_>],
+    ) -> Preflight {
+        let RecordedTraffic { edges, index, declared, unchecked, .. } = traffic;
+        let policies: Vec<&Resource> =
+            candidates.iter().map(|candidate| candidate.policy).collect();
         let (denied, conflicts) = find_denied(stored, &policies, traffic);
         let mut denied_by: BTreeMap<(String, String), Vec<DeniedTraffic>> = BTreeMap::new();
         for traffic in denied {
             denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
         }
         let dns = index.dns();
-        let outlook =
-            Outlook::new(stored, &policies, index, (edges, &traffic.declared), &traffic.unchecked);
+        let outlook = Outlook::new(
+            stored,
+            &policies,
+            index,
+            KnownConnections { recorded: edges, declared, unchecked },
+        );
         let (workloads, cluster) =
             (RecordedWorkloads::new(edges), ClusterChecks::new(index, &outlook));
         let mut checks = Vec::new();
-        for &(object, policy) in pairs {
+        for &Candidate { object, policy } in candidates {
             let key = policy.key();
             let denied = denied_by.remove(&(key.namespace, key.name)).unwrap_or_default();
             let reach = find_reach(index, policy, edges);
@@ -305,7 +336,8 @@ impl PromoteRequest {
             let input = PreflightInput {
                 object,
                 recorded: &coverage.time,
-                denied: (!edges.is_empty()).then_some(denied.as_slice()),
+                // Without any recording, an empty list would pass as "nothing is denied".
+                denied: if edges.is_empty() { None } else { Some(denied.as_slice()) },
                 // A full folder does not know the connections of all workloads.
                 is_recorded: !traffic.is_complete || workloads.contain(object),
                 index,
@@ -318,7 +350,9 @@ impl PromoteRequest {
                 reach: reach.as_ref(),
             };
             let mut found = preflight::run_checks(&input, &self.requirements);
-            found.extend(unevaluated_violations(object).filter(|_| store.is_cluster()));
+            if store.is_cluster() {
+                found.extend(unevaluated_violations(object));
+            }
             found.extend(cluster.run(object));
             found.extend(preflight::find_blind_spots(
                 index,
@@ -328,15 +362,14 @@ impl PromoteRequest {
             ));
             found.extend(preflight::check_unread(&traffic.unread));
             found.extend(outlook.checks(object, &denied));
-            // These say whether it is time to begin.
-            found.retain(|check| {
-                object.mode() != Some(Mode::Protect)
-                    || ![CheckName::Window, CheckName::Quiet].contains(&check.name)
-            });
+            // These say whether it is time to begin, and this policy protects already.
+            if object.mode() == Some(Mode::Protect) {
+                found.retain(|check| ![CheckName::Window, CheckName::Quiet].contains(&check.name));
+            }
             preflight::accept_failures(&mut found, &self.requirements);
             checks.push(found);
         }
-        (checks, UserMessage::of_diagnostics(conflicts.iter()))
+        Preflight { checks, warnings: UserMessage::of_diagnostics(conflicts.iter()) }
     }
 
     fn add_operations(

@@ -14,7 +14,7 @@ use netenf_proposals::text::{Subcommand, format_duration, pluralize};
 
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
-use crate::promote::PromoteRequest;
+use crate::promote::{Candidate, PromoteRequest};
 use crate::store_view::StoreView;
 
 /// What to prune.
@@ -145,7 +145,9 @@ fn remove<'a>(
                 advice!["run ", Subcommand::Confirm, " first"],
             ));
         }
-        let limit = request.revert_after.filter(|_| stored.object.mode() == Some(Mode::Protect));
+        // Only a policy that protects can break a connection, and so needs a trial.
+        let limit =
+            if stored.object.mode() == Some(Mode::Protect) { request.revert_after } else { None };
         let object = lifecycle::prune(&stored.object, &rules, limit).ok_or_else(|| {
             RequestError::new(
                 format!("the unused rules of the {key} overlap"),
@@ -199,13 +201,9 @@ fn preflight(
     let run = |stored: &[Stored]| {
         let objects =
             changes.iter().filter_map(|change| Stored::find(stored, &change.object.key()));
-        promotion
-            .run_preflight(
-                (store, stored),
-                traffic,
-                &objects.map(|own| (&own.object, &own.object)).collect::<Vec<_>>(),
-            )
-            .0
+        let candidates: Vec<_> =
+            objects.map(|own| Candidate { object: &own.object, policy: &own.object }).collect();
+        promotion.run_preflight(store, stored, traffic, &candidates).checks
     };
     let new: BTreeMap<_, _> =
         changes.iter().map(|change| (change.object.key(), &change.object)).collect();

@@ -33,7 +33,7 @@ mod service_hop;
 pub(crate) mod sidecar;
 mod unknown_address;
 
-pub use crate::route::{Call, HopEnd, NeededRule, Route, Via, waypoint};
+pub use crate::route::{Call, CallEnds, HopEnd, NeededRule, Route, Via, waypoint};
 
 /// A port that no rule names.
 pub const UNUSUAL_PORT: (Protocol, u16) = (Protocol::Tcp, 4);
@@ -59,6 +59,8 @@ impl Route<'_> {
         let Some((direction, mut denial)) = self.denial_by_nodes(reach) else {
             return Some(answer);
         };
+        // The firewall of a node decides one direction. The other keeps the explanation of the
+        // pods.
         match direction {
             Direction::Egress => denial.explanation.ingress.clone_from(&answer.explanation.ingress),
             Direction::Ingress => denial.explanation.egress.clone_from(&answer.explanation.egress),
@@ -158,6 +160,8 @@ impl Hop<'_> {
         if (answer.denied == 0) == (other.denied == 0) {
             return Some(if other.doubt.is_some() { other } else { answer });
         }
+        // Only one of the two is denied, as under a rule for port 8080 that lacks the port of
+        // Linkerd. The objects do not show which one applies, so the verdict is unknown.
         let mut denial = answer.stricter(other);
         let sides = [&denial.explanation.egress, &denial.explanation.ingress];
         denial.doubt = sides.into_iter().find_map(|side| doubt_about(side, reason));
@@ -173,7 +177,7 @@ pub(crate) fn allows_ports(
     index: &Index,
     reach: &Reachability,
     trust_domain: Option<&str>,
-    [clients, servers]: [&[Endpoint]; 2],
+    CallEnds { clients, servers }: CallEnds<'_>,
     ports: &TransportSet,
     ways: impl Fn((Protocol, u16)) -> Vec<Via>,
 ) -> Result<bool, Doubt> {

@@ -35,6 +35,14 @@ pub struct Ports {
     pub detour: Option<Detour>,
 }
 
+/// The ports of a hop between a client and a server themselves.
+#[derive(Debug)]
+pub(crate) struct DirectPorts {
+    pub(crate) ports: Ports,
+    /// Those with older versions of Linkerd, if they differ.
+    pub(crate) with_older_linkerd: Option<Ports>,
+}
+
 /// What lies between a client and the port of its server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Detour {
@@ -63,24 +71,28 @@ pub(crate) enum Proxy {
 }
 
 impl Ports {
-    /// The ports of a direct hop from clients to `servers` with these proxies. The second ones are
-    /// those of older versions of Linkerd, if they differ.
+    /// The ports of a direct hop from clients to `servers` with these proxies.
     pub(crate) fn between(
-        [client, server]: [Proxy; 2],
+        client: Proxy,
+        server: Proxy,
         servers: &[Endpoint],
         transport @ (protocol, port): (Protocol, u16),
-    ) -> (Self, Option<Self>) {
+    ) -> DirectPorts {
         let plain = Self::from(transport);
-        let Some(tunnel) = client.tunnel_to(server) else { return (plain, None) };
+        let Some(tunnel) = client.tunnel_to(server) else {
+            return DirectPorts { ports: plain, with_older_linkerd: None };
+        };
         if protocol != Protocol::Tcp || !tunnel.carries(port) {
-            return (plain, None);
+            return DirectPorts { ports: plain, with_older_linkerd: None };
         }
         let tunnelled = plain.on_network(Some(tunnel.port()), Some(Detour::Tunnel(tunnel)));
         let is_opaque = |server| opaque_ports(server).contains(Transport::Port(protocol, port));
+        // Older versions send only opaque ports, such as 5432, to the proxy's port. For 8080 the
+        // network plugin sees either port, so a rule is certain only if it allows both.
         if tunnel == Tunnel::Linkerd && !servers.iter().all(is_opaque) {
-            return (tunnelled, Some(plain));
+            return DirectPorts { ports: tunnelled, with_older_linkerd: Some(plain) };
         }
-        (tunnelled, None)
+        DirectPorts { ports: tunnelled, with_older_linkerd: None }
     }
 
     /// The port that a network policy must allow between the client and the server themselves;
@@ -157,16 +169,16 @@ impl Proxy {
 
     /// The tunnel of a client's TCP connections to a server. Two sidecars need none.
     fn tunnel_to(self, server: Self) -> Option<Tunnel> {
-        let is_ambient = |proxy| matches!(proxy, Self::Ztunnel | Self::Waypoint);
-        match self {
-            Self::None => None,
-            Self::Ztunnel | Self::Waypoint => {
-                let accepts =
-                    is_ambient(server) || server == Self::Sidecar { accepts_tunnels: true };
-                accepts.then_some(Tunnel::Ambient)
+        match (self, server) {
+            (
+                Self::Ztunnel | Self::Waypoint | Self::Sidecar { .. },
+                Self::Ztunnel | Self::Waypoint,
+            )
+            | (Self::Ztunnel | Self::Waypoint, Self::Sidecar { accepts_tunnels: true }) => {
+                Some(Tunnel::Ambient)
             }
-            Self::Sidecar { .. } => is_ambient(server).then_some(Tunnel::Ambient),
-            Self::Linkerd => (server == Self::Linkerd).then_some(Tunnel::Linkerd),
+            (Self::Linkerd, Self::Linkerd) => Some(Tunnel::Linkerd),
+            (_, _) => None,
         }
     }
 }
@@ -195,7 +207,7 @@ pub fn tunnelled_clients(index: &Index, client: &Peer) -> Vec<Vec<Endpoint>> {
                 })
             })
             .collect();
-        (!pods.is_empty()).then_some(pods)
+        if pods.is_empty() { None } else { Some(pods) }
     };
     index.possible_users_of(namespace, account).iter().filter_map(pods_of).collect()
 }
@@ -204,7 +216,8 @@ pub fn tunnelled_clients(index: &Index, client: &Peer) -> Vec<Vec<Endpoint>> {
 pub(crate) fn with_family(endpoint: &Endpoint, is_family: fn(&IpAddr) -> bool) -> Option<Endpoint> {
     let in_family = |addresses: &[IpAddr]| {
         let in_family: Vec<IpAddr> = addresses.iter().copied().filter(is_family).collect();
-        (addresses.is_empty() || !in_family.is_empty()).then_some(in_family)
+        // A pod of a manifest has no address yet, and may get one of either family.
+        if addresses.is_empty() || !in_family.is_empty() { Some(in_family) } else { None }
     };
     Some(match endpoint {
         Endpoint::Pod(pod) => {
@@ -237,6 +250,9 @@ pub(crate) fn opaque_ports(server: &Endpoint) -> TransportSet {
 
 /// A doubt that names what denies; `None` if the decision allows.
 pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<Doubt> {
+    if decision.is_allowed {
+        return None;
+    }
     let (policy, rule) = match &decision.reason {
         DecisionReason::Rule(rule) => (rule.policy.clone(), rule.name.clone()),
         DecisionReason::Isolated(policies) => (policies.first()?.clone(), None),
@@ -245,5 +261,5 @@ pub(crate) fn doubt_about(decision: &ExplainedDecision, reason: &str) -> Option<
         | DecisionReason::OwnNode
         | DecisionReason::Default => return None,
     };
-    (!decision.is_allowed).then(|| Doubt { policy, rule, reason: reason.to_owned() })
+    Some(Doubt { policy, rule, reason: reason.to_owned() })
 }

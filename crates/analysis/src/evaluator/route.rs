@@ -40,6 +40,15 @@ pub struct Call<'a> {
     pub via: &'a Via,
 }
 
+/// The ends of a call whose port or way is not chosen yet.
+#[derive(Debug, Clone, Copy)]
+pub struct CallEnds<'a> {
+    /// The clients.
+    pub clients: &'a [Endpoint],
+    /// The endpoints that accept the connections.
+    pub servers: &'a [Endpoint],
+}
+
 /// How a client addresses a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Via {
@@ -98,18 +107,20 @@ impl Via {
     /// the Services that they name, or else through all that lead there. Never empty.
     pub fn declared(
         index: &Index,
-        [clients, servers]: [&[Endpoint]; 2],
+        CallEnds { clients, servers }: CallEnds<'_>,
         transport: (Protocol, u16),
         names: &[String],
     ) -> Vec<Self> {
-        if let Some(via) =
-            Self::to_api_server(index).filter(|_| is_api_server(index, servers, transport))
+        if let Some(via) = Self::to_api_server(index)
+            && is_api_server(index, servers, transport)
         {
             return vec![via];
         }
         // Replicas call each other by their own addresses.
-        let are_replicas = names.is_empty() && clients == servers;
-        let Some(pod) = servers.iter().find_map(Endpoint::as_pod).filter(|_| !are_replicas) else {
+        if names.is_empty() && clients == servers {
+            return vec![Self::Address];
+        }
+        let Some(pod) = servers.iter().find_map(Endpoint::as_pod) else {
             return vec![Self::Address];
         };
         // The name of one pod of a headless Service has the Service as its second label. Other

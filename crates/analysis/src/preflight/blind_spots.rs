@@ -36,6 +36,8 @@ pub fn find_blind_spots(
     coverage: &Coverage,
     source: Option<&LiveSource>,
 ) -> Vec<Check> {
+    // A pool that connected before the recording began sends no new flow. Only a source that lists
+    // the sockets on all nodes of the workload shows it.
     let misses_open =
         source.and_then(|source| source.unlisted_nodes.as_ref()).is_none_or(|unlisted| {
             let nodes =
@@ -116,7 +118,10 @@ fn old_pods(index: &Index, object: &Resource) -> Option<Check> {
 /// Cilium allows an address by its name only to the pods whose lookup it saw.
 fn old_lookups(index: &Index, object: &Resource) -> Option<Check> {
     let has_names = object.extended_rules().iter().any(|rule| rule.peer.domain_name.is_some());
-    let workload = target(object).filter(|_| has_names)?;
+    if !has_names {
+        return None;
+    }
+    let workload = target(object)?;
     let message =
         "pods that may use addresses from before the DNS proxy, which no rule by name allows";
     restart(&workload, message, &index.pods_older_than_dns_proxy(&workload))
@@ -159,7 +164,10 @@ pub fn restart_command(workloads: &[Workload]) -> Option<String> {
         .filter(|workload| has_rollout(workload))
         .map(|Workload { kind, name, .. }| format!("{}/{name}", kind.to_lowercase()))
         .collect();
-    let namespace = &workloads.first().filter(|_| !names.is_empty())?.namespace;
+    if names.is_empty() {
+        return None;
+    }
+    let namespace = &workloads.first()?.namespace;
     Some(format!("kubectl rollout restart {} -n {namespace}", names.join(" ")))
 }
 

@@ -300,13 +300,10 @@ fn direction_name(direction: Direction) -> &'static str {
 pub(super) fn warning(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
     let details = first_details(details);
-    (!details.is_empty()).then_some(Check {
-        name,
-        result: CheckResult::Warn,
-        message,
-        hint: None,
-        details,
-    })
+    if details.is_empty() {
+        return None;
+    }
+    Some(Check { name, result: CheckResult::Warn, message, hint: None, details })
 }
 
 /// The first details, and a line that counts the others.

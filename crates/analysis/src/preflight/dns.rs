@@ -98,6 +98,7 @@ fn is_only_for_hosts(input: &PreflightInput<'_>, policy: &Policy) -> bool {
 }
 
 fn is_allowed_alone(input: &PreflightInput<'_>, policy: &Policy) -> bool {
+    // The workload may have no known pod, so its rules are tried on any pod of the namespace.
     let mut for_all = policy.clone();
     for_all.subject.pods = Selector::default();
     let pod = Endpoint::Pod(input.index.pod_in(&policy.object.key().0.into()));
@@ -140,8 +141,11 @@ fn is_allowed(
             ));
         }
     }
-    for (namespace, labels, port) in pods.into_iter().filter(|_| input.dns.is_none()) {
-        dns.add_server(assumed_pod(index, &namespace.into(), labels, port), port);
+    // Without the objects of the DNS servers, the usual pods and those that were asked stand in.
+    if input.dns.is_none() {
+        for (namespace, labels, port) in pods {
+            dns.add_server(assumed_pod(index, &namespace.into(), labels, port), port);
+        }
     }
     clients
         .into_iter()

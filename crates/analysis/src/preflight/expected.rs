@@ -19,8 +19,8 @@ use netenf_proposals::{render, text};
 use super::named_peer::peer_of_pattern;
 use super::selectors::target;
 use crate::endpoint::{EndpointPattern, endpoint_name};
-use crate::evaluator::connection::Via;
 use crate::evaluator::connection::sidecar::ControlPlanes;
+use crate::evaluator::connection::{CallEnds, Via};
 use crate::query::qualified_name;
 use crate::unchecked::Certainty;
 
@@ -69,8 +69,13 @@ pub(super) struct ExpectedConnection {
     pub(super) recorded: Option<ConnectionKey>,
 }
 
-/// The names of client and server, the protocol and the port.
-pub(super) type ConnectionKey = (String, String, (Protocol, u16));
+/// Identifies a connection by the names of its ends, whichever pods they have.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(super) struct ConnectionKey {
+    pub(super) client: String,
+    pub(super) server: String,
+    pub(super) transport: (Protocol, u16),
+}
 
 /// One end of a connection.
 #[derive(Debug, Clone)]
@@ -146,7 +151,11 @@ pub(super) fn seen(index: &Index, edge: &ObservedEdge) -> Option<ExpectedConnect
 /// The key of a recorded edge.
 pub(super) fn key_of(edge: &ObservedEdge) -> ConnectionKey {
     let name = |peer| peer_name(&render::peer(peer));
-    (name(&edge.source.peer), name(&edge.destination.peer), (edge.protocol, edge.port))
+    ConnectionKey {
+        client: name(&edge.source.peer),
+        server: name(&edge.destination.peer),
+        transport: (edge.protocol, edge.port),
+    }
 }
 
 /// The connections to the current endpoints of the Services in the evidence of a rule. The API
@@ -165,7 +174,11 @@ pub(super) fn through_services(
     if is_rule_for_api_server(object, rule) {
         let (client, server) = (Party::of_workload(index, &own)?, Party::api_server(index)?);
         return Some(vec![ExpectedConnection {
-            recorded: Some((client.name.clone(), server.name.clone(), transport)),
+            recorded: Some(ConnectionKey {
+                client: client.name.clone(),
+                server: server.name.clone(),
+                transport,
+            }),
             transport: (transport.0, index.api_server()?.port),
             client,
             server,
@@ -193,7 +206,11 @@ pub(super) fn through_services(
         let called = port.parse().ok();
         let servers = servers(index, (namespace, name), called, transport);
         found.extend(by_workload(servers).map(|(server, port)| ExpectedConnection {
-            recorded: Some((client.name.clone(), seen_server.clone(), transport)),
+            recorded: Some(ConnectionKey {
+                client: client.name.clone(),
+                server: seen_server.clone(),
+                transport,
+            }),
             client: client.clone(),
             server,
             transport: (transport.0, port),
@@ -297,13 +314,16 @@ pub(super) fn declared(
 /// The calls that nodes forward through their tunnels, to the exposed ports that `policy` opens for
 /// some networks.
 pub(super) fn forwarded(index: &Index, policy: &Policy) -> Vec<ExpectedConnection> {
+    if !index.has_node_tunnels() {
+        return Vec::new();
+    }
     let mut found = Vec::new();
     let for_networks = policy
         .ingress
         .iter()
         .flatten()
         .filter(|rule| rule.peers.iter().any(|peer| peer.blocks().next().is_some()));
-    for rule in for_networks.filter(|_| index.has_node_tunnels()) {
+    for rule in for_networks {
         let Some(nodes) = Party::new("nodes".to_owned(), index.node_endpoints()) else { break };
         for workload in index.selected_by(&policy.object.key().0.into(), &policy.subject.pods) {
             let Some(server) = Party::of_workload(index, &workload) else { continue };
@@ -365,12 +385,7 @@ impl DeclaredConnection {
 
 impl Host {
     /// The ways in which clients reach this port of their servers; never empty.
-    pub fn ways(
-        &self,
-        index: &Index,
-        ends: [&[Endpoint]; 2],
-        transport: (Protocol, u16),
-    ) -> Vec<Via> {
+    pub fn ways(&self, index: &Index, ends: CallEnds<'_>, transport: (Protocol, u16)) -> Vec<Via> {
         match self {
             Self::Address | Self::ControlPlane => vec![Via::Address],
             Self::Names(names, ports) => {
@@ -385,7 +400,11 @@ impl Host {
 
 impl ExpectedConnection {
     pub(super) fn key(&self) -> ConnectionKey {
-        (self.client.name.clone(), self.server.name.clone(), self.transport)
+        ConnectionKey {
+            client: self.client.name.clone(),
+            server: self.server.name.clone(),
+            transport: self.transport,
+        }
     }
 
     /// Whether a person has decided in `object` that it stays blocked.
@@ -400,6 +419,8 @@ impl ExpectedConnection {
             let violation = &entry.violation;
             (violation_peer(violation), (violation.protocol, violation.dst_port))
         });
+        // The decision has the peer as it is stored, which may differ from the declared one: an
+        // address of a pod is stored as its workload.
         let name = || {
             let peer = peer_of_pattern(other.pattern.as_ref()?, direction, self.transport, index)?;
             Some(end_name(&peer, direction))
@@ -431,9 +452,13 @@ impl ExpectedConnection {
         format!("{} -> {} {port}/{}", self.client.name, self.server.name, protocol.name())
     }
 
+    pub(super) fn ends(&self) -> CallEnds<'_> {
+        CallEnds { clients: &self.client.endpoints, servers: &self.server.endpoints }
+    }
+
     /// The ways in which the client addresses the server; never empty.
     pub(super) fn ways(&self, index: &Index) -> Vec<Via> {
-        let ends = [&self.client.endpoints[..], &self.server.endpoints];
+        let ends = self.ends();
         match &self.cause {
             Cause::Service { name, port, .. } => Via::on_ports(
                 Via::declared(index, ends, self.transport, std::slice::from_ref(name)),
@@ -456,13 +481,10 @@ impl Party {
     }
 
     pub(super) fn new(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
-        (!endpoints.is_empty()).then_some(Self {
-            name,
-            workload: None,
-            endpoints,
-            is_any: false,
-            pattern: None,
-        })
+        if endpoints.is_empty() {
+            return None;
+        }
+        Some(Self { name, workload: None, endpoints, is_any: false, pattern: None })
     }
 
     pub(super) fn api_server(index: &Index) -> Option<Self> {

@@ -15,15 +15,25 @@ use crate::evaluator::connection::{HopEnd, NeededRule};
 use crate::evaluator::hop::{Detour, Ports};
 use crate::query::selector_of;
 
-/// The rules, each with its field of the spec; none if the peer is not known well enough.
+/// A rule that a hint asks the user to add.
+pub(super) struct RuleHint {
+    /// The list in the spec to which it belongs, such as `kubernetes.egress`.
+    pub(super) field: &'static str,
+    pub(super) rule: Value,
+}
+
+/// The rules; none if the peer is not known well enough.
 pub(super) fn write(
     index: &Index,
     connection: &ExpectedConnection,
-    (layer, direction): (Layer, Direction),
+    layer: Layer,
+    direction: Direction,
     ports: &Ports,
-) -> Vec<(&'static str, Value)> {
+) -> Vec<RuleHint> {
     if layer == Layer::Mesh {
-        return Vec::from_iter(mesh_rule(connection, ports).map(|rule| ("istio.rules", rule)));
+        return Vec::from_iter(
+            mesh_rule(connection, ports).map(|rule| RuleHint { field: "istio.rules", rule }),
+        );
     }
     let (field, key, party) = match direction {
         Direction::Ingress => ("kubernetes.ingress", "from", &connection.client),
@@ -33,7 +43,10 @@ pub(super) fn write(
         peers_by_port(index, connection, direction).into_iter().filter_map(|(port, ends)| {
             let ports = [json!({"port": port, "protocol": ports.protocol.name()})];
             if let Some(peer) = extended_peer(index, party) {
-                return Some(("extendedRules", json!({"peer": peer, "ports": ports})));
+                return Some(RuleHint {
+                    field: "extendedRules",
+                    rule: json!({"peer": peer, "ports": ports}),
+                });
             }
             let peers = ends.into_iter().flat_map(|end| match end {
                 HopEnd::Own => peers(index, party),
@@ -45,7 +58,11 @@ pub(super) fn write(
                 }
             });
             let peers: Vec<Value> = peers.collect();
-            (!peers.is_empty()).then(|| (field, json!({key: peers, "ports": ports})))
+            // A rule with an empty list of peers would allow everyone.
+            if peers.is_empty() {
+                return None;
+            }
+            Some(RuleHint { field, rule: json!({key: peers, "ports": ports}) })
         });
     rules.collect()
 }
@@ -56,10 +73,10 @@ fn peers_by_port(
     connection: &ExpectedConnection,
     direction: Direction,
 ) -> BTreeMap<u16, Vec<HopEnd>> {
-    let ExpectedConnection { client, server, transport, .. } = connection;
     let mut found = BTreeMap::<u16, Vec<HopEnd>>::new();
-    let ends = [&client.endpoints[..], &server.endpoints];
-    let rules = NeededRule::on_ways(index, ends, *transport, &connection.ways(index)).into_iter();
+    let ways = connection.ways(index);
+    let rules =
+        NeededRule::on_ways(index, connection.ends(), connection.transport, &ways).into_iter();
     for rule in rules.filter(|rule| rule.direction == direction && rule.subject == HopEnd::Own) {
         let peers = found.entry(rule.port).or_default();
         if !peers.contains(&rule.peer) {
@@ -72,13 +89,10 @@ fn peers_by_port(
 /// Only a rule without sources allows a client outside the mesh.
 fn mesh_rule(connection: &ExpectedConnection, ports: &Ports) -> Option<Value> {
     let mut rule = json!({"to": [{"operation": {"ports": [connection.transport.1.to_string()]}}]});
-    let client = connection
-        .client
-        .endpoints
-        .first()?
-        .as_pod()
-        .filter(|_| ports.detour != Some(Detour::Unproxied));
-    if let Some(pod) = client.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside)) {
+    if let Some(pod) = connection.client.endpoints.first()?.as_pod()
+        && pod.traits.mesh != Some(MeshMode::Outside)
+        && ports.detour != Some(Detour::Unproxied)
+    {
         rule["from"] = json!([{"source": {"principals": [pod.identity.as_deref()?]}}]);
     }
     Some(rule)
@@ -106,8 +120,10 @@ fn extended_peer(index: &Index, party: &Party) -> Option<Value> {
 /// The peers of a NetworkPolicy. The user fills in addresses that the objects do not show.
 fn peers(index: &Index, party: &Party) -> Vec<Value> {
     let Some(pod) = party.endpoints.iter().find_map(Endpoint::as_pod) else {
-        let endpoints = party.endpoints.iter().filter(|_| !party.is_any);
-        let blocks = endpoints.flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
+        // The addresses that stand for `world` are examples, and must not get into a rule.
+        let endpoints = if party.is_any { &[] } else { &party.endpoints[..] };
+        let blocks =
+            endpoints.iter().flat_map(Endpoint::addresses).copied().map(ipnet::IpNet::from);
         let mut blocks: Vec<String> = blocks.map(|block| block.to_string()).collect();
         if blocks.is_empty() {
             blocks.push("NETWORK".to_owned());

@@ -82,13 +82,17 @@ impl<'a> OtherPolicies<'a> {
         let index = self.index;
         // The tier of a policy depends on the network plugin.
         let policy = &index.as_evaluated(policy)?;
-        let namespace =
-            policy.object.namespace.as_ref().filter(|_| policy.tier.layer == Layer::Network)?;
+        if policy.tier.layer != Layer::Network {
+            return None;
+        }
+        let namespace = policy.object.namespace.as_ref()?;
         let workloads = index.workload_labels(namespace);
         let workloads = workloads.filter(|(_, labels)| policy.subject.pods.matches(labels));
         let mut pods: Vec<Endpoint> =
             workloads.filter_map(|(workload, _)| index.endpoints_of(workload)).flatten().collect();
         pods.retain(|endpoint| policy.selects(endpoint));
+        // The workload is not among the objects, so a pod with the labels of the selector stands
+        // in.
         if pods.is_empty() {
             let labels = policy.subject.pods.labels.clone();
             pods.push(Endpoint::Pod(PodEndpoint { labels, ..index.any_pod_in(namespace) }));
@@ -166,11 +170,16 @@ impl<'a> OtherPolicies<'a> {
             };
             groups.iter().filter_map(first).collect()
         });
-        let selectors = allowed_peers(policy, direction).flat_map(Peer::node_selectors);
-        let assumed = selectors.filter(|_| known.is_empty()).map(|selector| {
-            other(matching_labels(selector), index.matched_node_addresses(&[PUBLIC_ADDRESS]))
-        });
-        let nodes = known.iter().cloned().chain(assumed).map(|node| ("other nodes", node));
+        let mut nodes = known.clone();
+        if nodes.is_empty() {
+            for selector in allowed_peers(policy, direction).flat_map(Peer::node_selectors) {
+                nodes.push(other(
+                    matching_labels(selector),
+                    index.matched_node_addresses(&[PUBLIC_ADDRESS]),
+                ));
+            }
+        }
+        let nodes = nodes.into_iter().map(|node| ("other nodes", node));
         let servers =
             index.api_server_endpoints().into_iter().map(|server| ("the API server", server));
         nodes.chain(servers).collect()
@@ -251,11 +260,10 @@ fn matching_labels(selector: &Selector) -> Labels {
 /// a template do not show every rule that matches the running pods.
 fn named_pods(policy: &Policy, direction: Direction) -> impl Iterator<Item = &PodSet> {
     static ALL_PODS: LazyLock<PodSet> = LazyLock::new(PodSet::default);
-    policy.peers(direction).filter_map(|peer| {
-        if let Peer::Pods(set) = peer {
-            return Some(set);
-        }
-        matches!(peer, Peer::Matching(_)).then(|| &*ALL_PODS)
+    policy.peers(direction).filter_map(|peer| match peer {
+        Peer::Pods(set) => Some(set),
+        Peer::Matching(_) => Some(&*ALL_PODS),
+        _ => None,
     })
 }
 

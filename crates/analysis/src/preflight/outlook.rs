@@ -9,27 +9,29 @@ use std::sync::Arc;
 use netenf_api::Mode;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
-use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject, Protocol};
+use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject};
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 
 use super::cluster::{MAX_DETAILS, warning};
-use super::expected::{
-    self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Host, Party,
-};
+use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Host};
+use super::missing_rule::RuleHint;
 use super::open::OtherPolicies;
 use super::unknown_client::UnknownClients;
 use super::unknown_server::UnknownApiServer;
 use super::unseen::RecordedEnds;
 use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
-use crate::evaluator::connection::sidecar::{ControlPlane, ControlPlanes};
 use crate::evaluator::connection::{Call, Route};
 use crate::evaluator::hop::{Detour, Ports};
 use crate::evaluator::monitor::DeniedTraffic;
 use crate::evaluator::reachability::{Answer, Reachability};
 use crate::query::QueryContext;
 use crate::unchecked::UncheckedConnection;
+
+mod connections;
+
+use connections::expected_connections;
 
 /// What policies that are promoted together do to the connections that are expected.
 #[derive(Debug)]
@@ -52,6 +54,26 @@ pub struct Outlook<'a> {
     outside: Vec<Endpoint>,
 }
 
+/// What is known about the connections of a cluster.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct KnownConnections<'a> {
+    /// Those that were recorded.
+    pub recorded: &'a [ObservedEdge],
+    /// Those that the objects declare.
+    pub declared: &'a [DeclaredConnection],
+    /// The declared ones of which too little is known for a verdict.
+    pub unchecked: &'a [UncheckedConnection],
+}
+
+/// A declared connection that a promoted policy would deny.
+#[derive(Debug, Clone, Copy)]
+pub struct DeniedDeclaration<'a> {
+    /// The connection.
+    pub declaration: &'a DeclaredConnection,
+    /// The namespace and the name of the policy.
+    pub policy: &'a (String, String),
+}
+
 /// An expected connection of a policy's pods that is denied.
 #[derive(Debug)]
 struct Finding {
@@ -72,20 +94,20 @@ struct Side<'a> {
 }
 
 impl<'a> Outlook<'a> {
-    /// Evaluates `promoted` together with the policies in force, for the recorded and the declared
-    /// `traffic`.
+    /// Evaluates `promoted` together with the policies in force, for the `known` connections.
     pub fn new(
         stored: &[Stored],
         promoted: &[&Resource],
         index: &'a Index,
-        traffic: (&'a [ObservedEdge], &[DeclaredConnection]),
-        unchecked: &'a [UncheckedConnection],
+        known: KnownConnections<'a>,
     ) -> Self {
         let model = |object: &Resource| Some(Arc::new(object.translate()?.0));
         let new: Vec<Arc<Policy>> = promoted.iter().copied().filter_map(model).collect();
         let objects = stored.iter().map(|stored| &stored.object);
         let protecting = objects.filter(|object| object.mode_in_force() == Some(Mode::Protect));
         let is_new: HashSet<_> = new.iter().map(|policy| &policy.object).collect();
+        // Policies in monitor mode deny nothing. One that protects and is checked again counts
+        // once, in its new version.
         let ours: Vec<Arc<Policy>> = protecting
             .filter_map(model)
             .filter(|policy| !is_new.contains(&policy.object))
@@ -95,6 +117,7 @@ impl<'a> Outlook<'a> {
 
         let others = all.iter().filter(|policy| !is_new.contains(&policy.object));
         let context = QueryContext::new(index, &all);
+        // Each direction is evaluated alone, so that a denial belongs to the policy of its own end.
         let sides = Direction::BOTH.map(|direction| Side::new(direction, context, &all));
         let [egress, ingress] = &sides;
         let mut outlook = Self {
@@ -103,9 +126,9 @@ impl<'a> Outlook<'a> {
             others: OtherPolicies::new(index, others),
             egress: egress.reach.clone(),
             ingress: ingress.reach.clone(),
-            recorded: RecordedEnds::new(index, traffic.0),
-            unknown_clients: UnknownClients::new(index, &all, &ingress.reach, unchecked),
-            unknown_api_server: UnknownApiServer::new(index, traffic.1),
+            recorded: RecordedEnds::new(index, known.recorded),
+            unknown_clients: UnknownClients::new(index, &all, &ingress.reach, known.unchecked),
+            unknown_api_server: UnknownApiServer::new(index, known.declared),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
             outside: sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect(),
@@ -116,16 +139,17 @@ impl<'a> Outlook<'a> {
         }
         let checks_services =
             index.network_plugin().is_some_and(|plugin| plugin.compat.service_ports);
-        let mut known = HashSet::new();
+        let mut evaluated = HashSet::new();
         let forwarded = new.iter().flat_map(|policy| expected::forwarded(index, policy));
-        let connections = expected_connections(stored, index, traffic, &outlook.outside);
+        let connections = expected_connections(stored, index, known, &outlook.outside);
         for mut connection in connections.into_iter().chain(forwarded) {
-            // Then a recording does not show what policies see.
+            // If the plugin checks the port of a Service, a call through it may be denied although
+            // the recorded one between the same pods is allowed. So it is no duplicate of that one.
             let untranslated = match &connection.cause {
                 Cause::Service { name, port, .. } if checks_services => Some((name.clone(), *port)),
                 _ => None,
             };
-            if known.insert((connection.key(), untranslated)) {
+            if evaluated.insert((connection.key(), untranslated)) {
                 let clients = &mut connection.client.endpoints;
                 *clients = context.with_identities(std::mem::take(clients));
                 outlook.evaluate(&connection, &sides);
@@ -141,7 +165,10 @@ impl<'a> Outlook<'a> {
 
     /// The same for either direction.
     pub(super) fn rules(&self, direction: Direction) -> &Reachability {
-        direction.subject_and_peer(&self.egress, &self.ingress).0
+        match direction {
+            Direction::Egress => &self.egress,
+            Direction::Ingress => &self.ingress,
+        }
     }
 
     /// The checks of one of the promoted policies. `denied` is the recorded traffic that it denies,
@@ -166,8 +193,10 @@ impl<'a> Outlook<'a> {
             }
             let is_reported =
                 reported.contains(&connection.recorded.clone().unwrap_or_else(|| connection.key()));
-            // That other policies deny it would be a guess.
-            if !is_reported && (direction.is_some() || doubt.is_none()) {
+            // Only other policies may deny it, as with a rule for addresses and a client without a
+            // known one. It is listed as unknown, and not as blocked.
+            let is_guess = direction.is_none() && doubt.is_some();
+            if !is_reported && !is_guess {
                 groups.entry(finding.check_name()).or_default().push(finding);
             }
         }
@@ -196,12 +225,11 @@ impl<'a> Outlook<'a> {
             .collect()
     }
 
-    /// Those of the `declared` connections that a promoted policy would deny, each with the namespace
-    /// and the name of that policy.
+    /// Those of the `declared` connections that a promoted policy would deny, once for each policy.
     pub fn denied_declarations<'d>(
-        &self,
+        &'d self,
         declared: &'d [DeclaredConnection],
-    ) -> Vec<(&'d DeclaredConnection, &(String, String))> {
+    ) -> Vec<DeniedDeclaration<'d>> {
         let mut denying: HashMap<ConnectionKey, Vec<_>> = HashMap::new();
         for (policy, findings) in &self.findings {
             for finding in findings {
@@ -214,7 +242,9 @@ impl<'a> Outlook<'a> {
         for declaration in declared {
             let connection = expected::declared(self.index, declaration, &self.outside);
             let policies = connection.and_then(|connection| denying.get(&connection.key()));
-            denied.extend(policies.into_iter().flatten().map(|policy| (declaration, *policy)));
+            for &policy in policies.into_iter().flatten() {
+                denied.push(DeniedDeclaration { declaration, policy });
+            }
         }
         denied
     }
@@ -223,6 +253,7 @@ impl<'a> Outlook<'a> {
     /// the promoted policies of its ends get one.
     fn evaluate(&mut self, connection: &ExpectedConnection, sides: &[Side<'_>; 2]) {
         let mut selecting = Vec::new();
+        let mut findings = Vec::new();
         for side in sides {
             let (subject, _) =
                 side.direction.subject_and_peer(&connection.client, &connection.server);
@@ -233,35 +264,33 @@ impl<'a> Outlook<'a> {
             {
                 let own = subject.endpoints.iter().filter(|endpoint| policy.selects(endpoint));
                 let own: Vec<Endpoint> = own.cloned().collect();
-                if !own.is_empty() {
-                    // If the policy has the rule, another one is the cause.
-                    let denial = side
-                        .denial(connection, &own)
-                        .filter(|_| side.with_only(policy).denial(connection, &own).is_some());
-                    selecting.push((policy, denial.map(|answer| (Some(side.direction), answer))));
+                if own.is_empty() {
+                    continue;
+                }
+                selecting.push(policy);
+                // Both must deny. Policies add up, so another one may allow what this one lacks.
+                // And if this one has the rule, the cause is elsewhere, such as in an admin policy.
+                if let Some(answer) = side.denial(connection, &own)
+                    && side.with_only(policy).denial(connection, &own).is_some()
+                {
+                    findings.push((policy, Finding::new(connection, Some(side.direction), answer)));
                 }
             }
         }
-        let mut by_others = None;
-        if selecting.iter().any(|(_, denial)| denial.is_some()) {
-            selecting.retain(|(_, denial)| denial.is_some());
-        } else if !selecting.is_empty() {
+        if findings.is_empty() && !selecting.is_empty() {
             let denials = sides.iter().filter_map(|side| {
                 let (subject, _) =
                     side.direction.subject_and_peer(&connection.client, &connection.server);
                 side.denial(connection, &subject.endpoints)
             });
-            by_others = denials.reduce(Answer::stricter).map(|answer| (None, answer));
+            let Some(by_others) = denials.reduce(Answer::stricter) else { return };
+            for policy in selecting {
+                findings.push((policy, Finding::new(connection, None, by_others.clone())));
+            }
         }
-        for (policy, denial) in selecting {
-            let Some((direction, Answer { doubt, ports, .. })) = denial.or(by_others.clone())
-            else {
-                return;
-            };
+        for (policy, finding) in findings {
             let (namespace, name) = policy.object.key();
-            let findings =
-                self.findings.entry((namespace.to_owned(), name.to_owned())).or_default();
-            findings.push(Finding { connection: connection.clone(), direction, doubt, ports });
+            self.findings.entry((namespace.to_owned(), name.to_owned())).or_default().push(finding);
         }
     }
 
@@ -282,8 +311,8 @@ impl<'a> Outlook<'a> {
         let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
         for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
             let Some(direction) = *direction else { continue };
-            for (field, rule) in
-                missing_rule::write(self.index, connection, (policy.tier.layer, direction), ports)
+            for RuleHint { field, rule } in
+                missing_rule::write(self.index, connection, policy.tier.layer, direction, ports)
             {
                 opens_port |= policy.tier.layer == Layer::Mesh && rule.get("from").is_none();
                 rules.entry(field).or_default().insert(rule.to_string());
@@ -306,6 +335,8 @@ impl<'a> Outlook<'a> {
             _ if steps.is_empty() => "add rules for them to the policy".into(),
             _ => steps.into(),
         };
+        // Only a warning if the promotion changes nothing, since other policies deny the
+        // connections, or if each of them may be allowed or never be made.
         let is_doubtful =
             name == CheckName::Declared && findings.iter().all(|finding| finding.is_doubtful());
         let result = if name == CheckName::Blocked || is_doubtful {
@@ -317,75 +348,23 @@ impl<'a> Outlook<'a> {
     }
 }
 
-/// All expected connections. Of several with the same key, the first has the most certain cause.
-fn expected_connections(
-    stored: &[Stored],
-    index: &Index,
-    (edges, declared): (&[ObservedEdge], &[DeclaredConnection]),
-    outside: &[Endpoint],
-) -> Vec<ExpectedConnection> {
-    let rules = || {
-        stored
-            .iter()
-            .map(|stored| &stored.object)
-            .flat_map(|object| object.evidence().iter().map(move |rule| (object, rule)))
-    };
-    let mut all: Vec<ExpectedConnection> =
-        edges.iter().filter_map(|edge| expected::seen(index, edge)).collect();
-    all.extend(
-        rules()
-            .filter_map(|(object, rule)| expected::through_services(index, object, rule))
-            .flatten(),
-    );
-    let control_planes = ControlPlanes::new(index);
-    for client in index.top_workloads().filter_map(|workload| Party::of_workload(index, workload)) {
-        all.extend(control_planes.needed_by_any(&client.endpoints).into_iter().filter_map(
-            |ControlPlane { name, endpoints, port }| {
-                let (client, server) = (client.clone(), Party::new(name.to_owned(), endpoints)?);
-                let transport = (Protocol::Tcp, port);
-                Some(ExpectedConnection {
-                    client,
-                    server,
-                    transport,
-                    cause: Cause::Sidecar,
-                    recorded: None,
-                })
-            },
-        ));
-    }
-    all.extend(rules().filter_map(|(object, rule)| expected::derived(index, object, rule)));
-    // A recording has a name with its addresses, so it shows more than the declaration.
-    let recorded_names: HashSet<_> = edges
-        .iter()
-        .flat_map(|edge| {
-            let peer = &edge.destination.peer;
-            let addresses =
-                peer.address.iter().chain(&peer.addresses).filter(|_| !peer.names.is_empty());
-            let hosts = peer
-                .names
-                .iter()
-                .map(ToString::to_string)
-                .chain(addresses.map(ToString::to_string));
-            hosts.map(|name| {
-                (expected::key_of(edge).0, format!("external/{name}"), (edge.protocol, edge.port))
-            })
-        })
-        .collect();
-    let declared =
-        declared.iter().filter_map(|declared| expected::declared(index, declared, outside));
-    all.extend(declared.filter(|connection| !recorded_names.contains(&connection.key())));
-    all
-}
-
 // === impl Finding ===
 
 impl Finding {
+    fn new(connection: &ExpectedConnection, direction: Option<Direction>, denial: Answer) -> Self {
+        Self { connection: connection.clone(), direction, doubt: denial.doubt, ports: denial.ports }
+    }
+
     fn describe(&self, layer: Layer) -> String {
-        let detour = self.ports.detour.as_ref().filter(|detour| {
-            layer == Layer::Network || **detour == Detour::Unproxied || self.direction.is_none()
-        });
-        let detour = detour.map(|detour| format!("; {detour}"));
-        self.connection.describe() + &detour.unwrap_or_default()
+        let text = self.connection.describe();
+        let Some(detour) = &self.ports.detour else { return text };
+        // A detour says what network policies see. It explains the denial by a policy of the mesh
+        // only if the client skips its proxy, and so has no identity.
+        if layer == Layer::Network || *detour == Detour::Unproxied || self.direction.is_none() {
+            format!("{text}; {detour}")
+        } else {
+            text
+        }
     }
 
     /// Whether it may be allowed, or never be made.
@@ -435,7 +414,11 @@ impl<'a> Side<'a> {
             let call = Call { clients, servers, transport: *transport, via };
             Route::new(index, trust_domain, call).denial(&self.reach)
         });
-        let denial = denials.reduce(Answer::stricter);
-        denial.filter(|answer| !(client.is_any || server.is_any) || answer.denied == answer.pairs)
+        let denial = denials.reduce(Answer::stricter)?;
+        // `world` stands for an unknown one of many addresses, so a rule for some of them is enough.
+        if (client.is_any || server.is_any) && denial.denied != denial.pairs {
+            return None;
+        }
+        Some(denial)
     }
 }

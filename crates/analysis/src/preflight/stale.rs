@@ -49,9 +49,11 @@ pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option
         return None;
     }
     let details = without_pods(index, object, policy);
+    let check = warning(CheckName::Stale, "selectors that match no running pod", details)?;
     // Selectors that miss the pods of a known workload fail a check of their own.
-    let check = warning(CheckName::Stale, "selectors that match no running pod", details)
-        .filter(|_| missed_pods(index, object, Some(policy)).is_empty())?;
+    if !missed_pods(index, object, Some(policy)).is_empty() {
+        return None;
+    }
     let hint = "select the new pods by labels that stay, remove what is gone, or accept with --accept stale";
     Some(Check { hint: Some(hint.into()), ..check })
 }
@@ -93,7 +95,10 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
         let idle = index.workloads_matching(&namespace, selector).next();
         let labels = idle.map_or(&selector.labels, |(_, labels)| labels);
         let is_cron_job = idle.is_some_and(|(workload, _)| &*workload.kind == "CronJob");
-        let ending = match successor(index, policy, &namespace, labels).filter(|_| !is_cron_job) {
+        // A CronJob has no pod between its runs, so similar pods have not replaced it.
+        let successor =
+            if is_cron_job { None } else { successor(index, policy, &namespace, labels) };
+        let ending = match successor {
             Some(workload) => {
                 format!(", and not the similar pods of {}", qualified_name(&workload))
             }

@@ -11,7 +11,7 @@ use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
 use netenf_proposals::text::Advice;
 
 use super::cluster::warning;
-use super::expected::key_of;
+use super::expected::{ConnectionKey, key_of};
 use super::stale::is_peer;
 use super::{Check, CheckName};
 use crate::query::qualified_name;
@@ -44,7 +44,9 @@ impl<'a> RecordedEnds<'a> {
     /// Warns about workloads of the namespace that may be clients, but had no pod to show it.
     pub(super) fn unseen(&self, policy: &Policy) -> Option<Check> {
         let namespace = policy.object.namespace.as_ref()?;
-        policy.rules(Direction::Ingress).filter(|_| policy.tier.layer == Layer::Network)?;
+        if policy.tier.layer != Layer::Network || policy.rules(Direction::Ingress).is_none() {
+            return None;
+        }
         let workloads = self.index.workload_labels(namespace);
         let unseen = workloads.filter(|(workload, _)| !self.workloads.contains(*workload));
         let details = unseen.filter_map(|(workload, _)| {
@@ -55,7 +57,10 @@ impl<'a> RecordedEnds<'a> {
                 (_, None) => "has no pod, and was not seen in the window",
                 (_, Some(_)) => return None,
             };
-            (!is_peer(policy, pod)).then(|| format!("{} {reason}", qualified_name(workload)))
+            if is_peer(policy, pod) {
+                return None;
+            }
+            Some(format!("{} {reason}", qualified_name(workload)))
         });
         let check =
             warning(CheckName::Unseen, "possible clients that were not seen", details.collect())?;
@@ -68,14 +73,17 @@ impl<'a> RecordedEnds<'a> {
     pub(super) fn unattributed(&self, policy: &Policy) -> Option<Check> {
         let details = self.unattributed.iter().filter_map(|(direction, edge)| {
             let (own, peer) = direction.subject_and_peer(&edge.source, &edge.destination);
+            // Of a pod that was gone before the objects were read, only the address may be known.
             let may_be_own =
                 own.peer.namespace.is_none() || own.peer.namespace == policy.object.namespace;
-            policy.rules(*direction).filter(|_| may_be_own)?;
+            if !may_be_own || policy.rules(*direction).is_none() {
+                return None;
+            }
             let transport = Transport::Port(edge.protocol, edge.port);
             if policy.allows(*direction, &self.endpoint(peer), transport) {
                 return None;
             }
-            let (client, server, (protocol, port)) = key_of(edge);
+            let ConnectionKey { client, server, transport: (protocol, port) } = key_of(edge);
             Some(format!("{client} -> {server} {port}/{} {}x", protocol.name(), edge.count))
         });
         let message = "connections of unknown pods, denied if these are its own";

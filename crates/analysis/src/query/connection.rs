@@ -53,7 +53,10 @@ struct Evaluator<'r> {
 }
 
 /// Endpoints that accept a connection, all on one port.
-type Server = (Vec<Endpoint>, u16);
+pub(super) struct Server {
+    pub(super) endpoints: Vec<Endpoint>,
+    pub(super) port: u16,
+}
 
 // === impl Query ===
 
@@ -106,15 +109,15 @@ impl Query {
                     found.endpoints
                 }
             };
-            match servers.iter_mut().find(|(_, known)| known == port) {
-                Some((known, _)) => known.extend(endpoints),
-                None => servers.push((endpoints, *port)),
+            match servers.iter_mut().find(|known| known.port == *port) {
+                Some(known) => known.endpoints.extend(endpoints),
+                None => servers.push(Server { endpoints, port: *port }),
             }
         }
         if let ExternalClients::OnNode(node) = &self.external_clients
             && are_external(&sources.endpoints)
         {
-            servers.retain_mut(|(endpoints, _)| {
+            servers.retain_mut(|Server { endpoints, .. }| {
                 endpoints.retain(|endpoint| endpoint.node() == Some(node));
                 !endpoints.is_empty()
             });
@@ -152,12 +155,12 @@ impl Query {
                 self.from, self.to
             ))
         })?;
-        if let Some((_, port)) = servers.first() {
+        if let Some(Server { port, .. }) = servers.first() {
             let target = (self.protocol, *port);
             let endpoints = answer.endpoints.clone();
-            answer
-                .remarks
-                .extend(network_note::no_enforcer(context.index).filter(|_| answer.denied > 0));
+            if answer.denied > 0 {
+                answer.remarks.extend(network_note::no_enforcer(context.index));
+            }
             answer.remarks.extend(
                 [&endpoints.1, &endpoints.0]
                     .into_iter()
@@ -169,16 +172,19 @@ impl Query {
         if is_hidden && answer.verdict == Verdict::Allowed {
             answer.remarks.extend(evaluator.node_denial(reach, &servers));
         }
-        if let Some(name) = self.name.as_ref().filter(|_| answer.verdict != Verdict::Denied) {
+        if answer.verdict == Verdict::Denied {
+            return Ok(answer);
+        }
+        // An allowed call still fails if its client cannot resolve the name, or if a sidecar at either
+        // end cannot reach its control plane.
+        if let Some(name) = &self.name {
             let lookup = lookup::evaluate(context.index, reach, &clients, name);
             answer.remarks.extend(lookup.reason.clone());
             answer.lookup = Some(lookup);
         }
-        if answer.verdict != Verdict::Denied {
-            let (source, destination) = answer.endpoints.clone();
-            let denial = ControlPlanes::new(context.index).denial(reach, &[source, destination]);
-            answer.remarks.extend(denial);
-        }
+        let (source, destination) = answer.endpoints.clone();
+        let denial = ControlPlanes::new(context.index).denial(reach, &[source, destination]);
+        answer.remarks.extend(denial);
         Ok(answer)
     }
 }
@@ -195,9 +201,11 @@ impl Evaluator<'_> {
         notes: Vec<String>,
     ) -> Option<QueryAnswer> {
         let answer = self.check(reach, sources, servers)?;
-        let is_partial = answer.outcome() == Outcome::WorksForSome;
-        let families = is_partial.then(|| self.family_verdicts(reach, sources, servers)).flatten();
-        let allowed_pair = is_partial.then(|| self.allowed_pair(reach, sources, servers)).flatten();
+        if answer.outcome() != Outcome::WorksForSome {
+            return Some(QueryAnswer::new(answer, notes));
+        }
+        let families = self.family_verdicts(reach, sources, servers);
+        let allowed_pair = self.allowed_pair(reach, sources, servers);
         Some(QueryAnswer { allowed_pair, families, ..QueryAnswer::new(answer, notes) })
     }
 
@@ -208,12 +216,12 @@ impl Evaluator<'_> {
         sources: &[Endpoint],
         servers: &[Server],
     ) -> Option<[Endpoint; 2]> {
-        servers.iter().find_map(|(endpoints, port)| {
+        servers.iter().find_map(|Server { endpoints, port }| {
             reach.distinct_pairs(sources, endpoints).into_iter().find(|[client, server]| {
                 let answer = self.check(
                     reach,
                     std::slice::from_ref(client),
-                    &[(vec![server.clone()], *port)],
+                    &[Server { endpoints: vec![server.clone()], port: *port }],
                 );
                 answer.is_some_and(|answer| answer.outcome() == Outcome::Works)
             })
@@ -231,7 +239,8 @@ impl Evaluator<'_> {
         answers.reduce(Answer::plus)
     }
 
-    fn route<'s>(&'s self, clients: &'s [Endpoint], (servers, port): &'s Server) -> Route<'s> {
+    fn route<'s>(&'s self, clients: &'s [Endpoint], server: &'s Server) -> Route<'s> {
+        let Server { endpoints: servers, port } = server;
         let call = Call { clients, servers, transport: (self.protocol, *port), via: self.via };
         Route::new(self.context.index, self.context.trust_domain, call)
     }
@@ -260,13 +269,20 @@ impl Evaluator<'_> {
             let of_family = |endpoints: &[Endpoint]| -> Vec<Endpoint> {
                 endpoints.iter().filter_map(|one| with_family(one, is_family)).collect()
             };
-            let servers = servers.iter().map(|(endpoints, port)| (of_family(endpoints), *port));
+            let servers = servers.iter().map(|server| Server {
+                endpoints: of_family(&server.endpoints),
+                port: server.port,
+            });
             let servers: Vec<Server> = servers.collect();
             let answer = self.check(reach, &of_family(sources), &servers)?;
-            (answer.denied == 0 || answer.denied == answer.pairs).then_some(answer.denied == 0)
+            if answer.denied == 0 || answer.denied == answer.pairs {
+                Some(answer.denied == 0)
+            } else {
+                None
+            }
         };
         let (ipv4, ipv6) = (verdict(IpAddr::is_ipv4)?, verdict(IpAddr::is_ipv6)?);
-        (ipv4 != ipv6).then_some(FamilyVerdicts { ipv4, ipv6 })
+        if ipv4 == ipv6 { None } else { Some(FamilyVerdicts { ipv4, ipv6 }) }
     }
 }
 

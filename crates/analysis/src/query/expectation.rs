@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use netenf_policy::{Endpoint, Explanation, Protocol, TransportSet};
 
-use super::connection::Ends;
+use super::connection::{Ends, Server};
 use super::destination::Target;
 use super::{Query, QueryContext, ResolvedEndpoints, Verdict, network_note};
 use crate::connection::UNUSUAL_PORT;
@@ -191,14 +191,15 @@ impl<'a> Checker<'a> {
                 [(Target::Pattern(pattern), _)] => Some(pattern),
                 _ => None,
             };
-            for (endpoints, port) in ends.servers {
+            for Server { endpoints, port } in ends.servers {
                 let mut end = End::new(self, pattern, endpoints);
                 // No address shows what a rule for a domain name opens.
                 if pattern == Some(&EndpointPattern::World) && matches!(expected, Expected::Deny(_))
                 {
                     end.names = self.reach.named_servers(&clients.endpoints);
                 }
-                servers.push(Servers { query, end, port: (!is_for_all_ports).then_some(port) });
+                let port = if *is_for_all_ports { None } else { Some(port) };
+                servers.push(Servers { query, end, port });
             }
         }
         Ok((clients, servers))
@@ -252,8 +253,10 @@ impl<'a> Checker<'a> {
         clients: End,
         servers: Vec<Servers<'_>>,
     ) -> Result<Vec<String>, QueryError> {
-        let servers = servers.into_iter().filter_map(|some| Some((some.end.endpoints, some.port?)));
-        let servers = servers.filter(|(endpoints, _)| !endpoints.is_empty()).collect();
+        let servers = servers
+            .into_iter()
+            .filter_map(|some| Some(Server { endpoints: some.end.endpoints, port: some.port? }));
+        let servers = servers.filter(|server| !server.endpoints.is_empty()).collect();
         let ends = Ends { clients: clients.endpoints, servers, notes: Vec::new() };
         let answer = query.evaluate_between(&self.context, self.reach, ends)?;
         match answer.lookup.filter(|lookup| lookup.verdict == Verdict::Denied) {

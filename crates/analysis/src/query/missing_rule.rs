@@ -70,8 +70,10 @@ impl SelectingPolicy {
     pub(super) fn of_subject(
         reach: &Reachability,
         workloads: &[(Workload, Vec<Endpoint>)],
-        (layer, direction): (Layer, Direction),
-        (subject, pods): (&Subject, &[Endpoint]),
+        layer: Layer,
+        direction: Direction,
+        subject: &Subject,
+        pods: &[Endpoint],
     ) -> Vec<Self> {
         let Some(first) = pods.iter().find_map(Endpoint::as_pod) else { return Vec::new() };
         let selects = |policy: &Policy, endpoint: &Endpoint| {

@@ -15,7 +15,7 @@ use super::peer_group::{PeerGroup, resolve};
 use super::{MissingRule, Query, QueryContext, SelectingPolicy, Subject};
 use crate::connection::denied_end::DeniedEnd;
 use crate::connection::dns::{Dns, DnsVerdict};
-use crate::connection::{Call, HopEnd, Route, Via};
+use crate::connection::{Call, CallEnds, HopEnd, Route, Via};
 use crate::endpoint::endpoint_name;
 use crate::error::QueryError;
 use crate::reachability::{LinkEndpoint, Reachability};
@@ -30,7 +30,22 @@ pub struct Opening {
     /// What the rules leave denied.
     pub notes: BTreeSet<String>,
     clients: Vec<PeerGroup>,
-    servers: Vec<(PeerGroup, (Protocol, u16))>,
+    servers: Vec<Server>,
+}
+
+/// Servers of a query that need the same rules.
+#[derive(Debug)]
+struct Server {
+    group: PeerGroup,
+    transport: (Protocol, u16),
+}
+
+/// A call between two groups.
+#[derive(Clone, Copy)]
+struct GroupCall<'a> {
+    client: &'a PeerGroup,
+    server: &'a PeerGroup,
+    transport: (Protocol, u16),
 }
 
 struct Finder<'a> {
@@ -60,20 +75,24 @@ impl Query {
                 Destination::Pattern(pattern) => (Some(pattern), resolve(context, reach, pattern)?),
             };
             let groups = PeerGroup::split(index, &workloads, pattern, endpoints);
-            servers.extend(groups.into_iter().map(|group| (group, (self.protocol, *port))));
+            servers.extend(
+                groups.into_iter().map(|group| Server { group, transport: (self.protocol, *port) }),
+            );
         }
         let dns = Dns::new(index, reach, index.dns());
         let mut finder = Finder { context, reach, workloads, dns, opening: Opening::default() };
         let mut denials = Vec::new();
         for client in &clients {
-            for (server, transport) in &servers {
-                denials.push(finder.add_call([client, server], *transport, &self.via));
-                finder.add_lookup(client, (server, *transport), self.name.is_some());
+            for server in &servers {
+                let call = GroupCall { client, server: &server.group, transport: server.transport };
+                denials.push(finder.add_call(call, &self.via));
+                finder.add_lookup(call, self.name.is_some());
             }
         }
         // A deny rule for a part of a range, such as the metadata service, is meant to stay.
         let is_range = |group: &PeerGroup| matches!(group.targets[..], [Target::Block(block)] if block.prefix_len() < block.max_prefix_len());
-        let has_range = clients.iter().chain(servers.iter().map(|(group, _)| group)).any(is_range);
+        let has_range =
+            clients.iter().chain(servers.iter().map(|server| &server.group)).any(is_range);
         let mut opening = finder.opening;
         if has_range && denials.iter().any(Vec::is_empty) {
             let denials = denials.into_iter().flatten();
@@ -94,9 +113,9 @@ impl Opening {
     /// The ports between two ends that the query asks for.
     pub fn asked_ports(&self, source: &LinkEndpoint, destination: &LinkEndpoint) -> TransportSet {
         let mut ports = TransportSet::default();
-        let servers: Vec<&PeerGroup> = self.servers.iter().map(|(group, _)| group).collect();
+        let servers: Vec<&PeerGroup> = self.servers.iter().map(|server| &server.group).collect();
         if contains(&Vec::from_iter(&self.clients), source) && contains(&servers, destination) {
-            for (_, (protocol, port)) in &self.servers {
+            for Server { transport: (protocol, port), .. } in &self.servers {
                 ports.insert(*protocol, *port..=*port);
             }
         }
@@ -108,15 +127,11 @@ impl Opening {
 
 impl Finder<'_> {
     /// Adds the missing rules of a call, and returns the rules that deny it, in words.
-    fn add_call(
-        &mut self,
-        ends: [&PeerGroup; 2],
-        transport: (Protocol, u16),
-        via: &Via,
-    ) -> Vec<String> {
-        let (index, [clients, servers]) = (self.context.index, ends.map(|end| &end.endpoints[..]));
+    fn add_call(&mut self, between: GroupCall<'_>, via: &Via) -> Vec<String> {
+        let (index, transport) = (self.context.index, between.transport);
+        let (clients, servers) = (&between.client.endpoints[..], &between.server.endpoints[..]);
         let ways = match via {
-            Via::Address => Via::declared(index, [clients, servers], transport, &[]),
+            Via::Address => Via::declared(index, CallEnds { clients, servers }, transport, &[]),
             Via::Service { .. } | Via::Recording | Via::MeshRecording => vec![via.clone()],
         };
         let mut denials = Vec::new();
@@ -125,8 +140,9 @@ impl Finder<'_> {
             for end in Route::new(index, self.context.trust_domain, call).denied_ends(self.reach) {
                 let is_isolated = matches!(end.reason, DecisionReason::Isolated(_));
                 let denial = format!("{}: {}", end.direction.name(), end.reason);
+                // An added rule helps where no rule matches. It does not help against a deny rule.
                 if is_isolated && !end.subjects.is_empty() {
-                    self.add_end(&end, ends, transport);
+                    self.add_end(&end, between);
                 } else if end.is_certain {
                     denials.push(denial);
                 } else {
@@ -137,12 +153,8 @@ impl Finder<'_> {
         denials
     }
 
-    fn add_end(
-        &mut self,
-        end: &DeniedEnd,
-        [client, server]: [&PeerGroup; 2],
-        transport: (Protocol, u16),
-    ) {
+    fn add_end(&mut self, end: &DeniedEnd, call: GroupCall<'_>) {
+        let GroupCall { client, server, transport } = call;
         let (own, other) = end.direction.subject_and_peer(client, server);
         let subject = match end.needed.first().map(|rule| &rule.subject) {
             Some(HopEnd::Proxy(namespace, labels)) => Some(Subject {
@@ -156,9 +168,9 @@ impl Finder<'_> {
             }
         };
         let Some(subject) = subject else { return self.add_obstacle(own) };
-        let place = (end.layer, end.direction);
-        let rule = self.rule(place, subject, &end.subjects, transport);
+        let rule = self.rule(end.layer, end.direction, subject, &end.subjects, transport);
         if end.layer == Layer::Mesh {
+            // A client outside the mesh, or one that skips its proxy, has no identity to name.
             let pod = client.endpoints[0].as_pod();
             let pod =
                 pod.filter(|pod| pod.traits.mesh != Some(MeshMode::Outside) && !end.is_unproxied);
@@ -190,12 +202,8 @@ impl Finder<'_> {
     }
 
     /// Adds what the client lacks to resolve the name of the server, or to use it as its DNS server.
-    fn add_lookup(
-        &mut self,
-        client: &PeerGroup,
-        (server, transport): (&PeerGroup, (Protocol, u16)),
-        is_named: bool,
-    ) {
+    fn add_lookup(&mut self, call: GroupCall<'_>, is_named: bool) {
+        let GroupCall { client, server, transport } = call;
         let Some(pod) = client.endpoints.first().filter(|pod| pod.as_pod().is_some()) else {
             return;
         };
@@ -210,6 +218,7 @@ impl Finder<'_> {
         let is_dns = resolvers
             .iter()
             .any(|(group, port)| group.targets == server.targets && *port == transport.1);
+        // A call to an address needs no lookup, so DNS is not opened unasked.
         if is_denied && !is_named && !is_dns {
             let name =
                 client.subject(index).map_or_else(|| endpoint_name(pod), |subject| subject.title);
@@ -222,15 +231,21 @@ impl Finder<'_> {
         for (resolver, port) in &resolvers {
             for protocol in [Protocol::Udp, Protocol::Tcp] {
                 if is_denied {
-                    let denials =
-                        self.add_call([client, resolver], (protocol, *port), &Via::Address);
+                    let lookup =
+                        GroupCall { client, server: resolver, transport: (protocol, *port) };
+                    let denials = self.add_call(lookup, &Via::Address);
                     self.opening
                         .notes
                         .extend(denials.iter().map(|denial| format!("DNS stays denied: {denial}")));
                 }
                 if let (Some(subject), Some(_)) = (client.subject(index), &lookups) {
-                    let place = (Layer::Network, Direction::Egress);
-                    let rule = self.rule(place, subject, &client.endpoints, (protocol, *port));
+                    let rule = self.rule(
+                        Layer::Network,
+                        Direction::Egress,
+                        subject,
+                        &client.endpoints,
+                        (protocol, *port),
+                    );
                     for peer in resolver.targets.iter().cloned() {
                         self.add(MissingRule { peer, lookups: lookups.clone(), ..rule.clone() });
                     }
@@ -247,27 +262,34 @@ impl Finder<'_> {
         if allowed.is_empty() {
             let has_rule = self.opening.rules.iter().any(|rule| rule.peer == server.targets[0]);
             // A shorter list would refuse the names that the pod has looked up so far.
-            return has_rule.then(|| "*".to_owned());
+            return if has_rule { Some("*".to_owned()) } else { None };
         }
-        (!allowed.iter().any(|pattern| pattern.matches(&domain))).then(|| name.clone())
+        if allowed.iter().any(|pattern| pattern.matches(&domain)) {
+            None
+        } else {
+            Some(name.clone())
+        }
     }
 
     /// A rule of `subject` for every peer, which the caller narrows.
     fn rule(
         &self,
-        place: (Layer, Direction),
+        layer: Layer,
+        direction: Direction,
         subject: Subject,
         pods: &[Endpoint],
         transport: (Protocol, u16),
     ) -> MissingRule {
         MissingRule {
-            layer: place.0,
-            direction: place.1,
+            layer,
+            direction,
             policies: SelectingPolicy::of_subject(
                 self.reach,
                 &self.workloads,
-                place,
-                (&subject, pods),
+                layer,
+                direction,
+                &subject,
+                pods,
             ),
             subject,
             peer: Target::Anywhere,

@@ -32,6 +32,13 @@ pub(super) struct Snapshot {
     lookups: BTreeMap<(Workload, Vec<String>), Verdict>,
 }
 
+/// The same thing before and after a draft.
+#[derive(Clone, Copy)]
+pub(super) struct Change<T> {
+    pub(super) before: T,
+    pub(super) after: T,
+}
+
 #[derive(PartialEq)]
 struct Pod {
     endpoint: Endpoint,
@@ -39,16 +46,17 @@ struct Pod {
     waypoints: Vec<(Waypoint, TransportSet)>,
 }
 
-/// A warning for each connection that may be denied. The snapshots are before and after the draft.
+/// A warning for each connection that may be denied.
 pub(super) fn warnings(
     index: &Index,
     connections: &[&UncheckedConnection],
-    snapshots: [&Snapshot; 2],
+    snapshots: Change<&Snapshot>,
     drafted: &Drafted,
 ) -> BTreeSet<String> {
     let warning = |connection: &UncheckedConnection| {
         // This comes first, since the stand-ins have the old labels.
-        let lost = drafted.relabeled.iter().find(|pods| snapshots[1].may_cut_off(connection, pods));
+        let lost =
+            drafted.relabeled.iter().find(|pods| snapshots.after.may_cut_off(connection, pods));
         let fix = match lost.and_then(|[pod, _]| pod.as_pod()) {
             Some(pod) => format!("check that the peer is not in namespace {}", pod.namespace),
             None if may_deny(index, connection, snapshots) => connection.fix.to_owned(),
@@ -117,7 +125,7 @@ impl Snapshot {
         pods.flat_map(|pod| Layer::ALL.map(|layer| (&pod.endpoint, layer))).any(|(pod, layer)| {
             let chain = self.chain(connection, pod, layer);
             !chain.is_open(pod, connection.direction, &connection.ports)
-                && chain.peers().any(|peer| may_lose_namespace(peer, namespace))
+                && chain.peers().any(|(action, peer)| may_lose_namespace(action, peer, namespace))
         })
     }
 
@@ -158,27 +166,24 @@ impl Pod {
     }
 }
 
-fn may_lose_lookup(connection: &UncheckedConnection, snapshots: [&Snapshot; 2]) -> bool {
+fn may_lose_lookup(connection: &UncheckedConnection, snapshots: Change<&Snapshot>) -> bool {
     let key = (connection.workload.clone(), connection.names.clone());
-    let [before, after] = snapshots.map(|side| side.lookups.get(&key).copied());
+    let [before, after] =
+        [snapshots.before, snapshots.after].map(|side| side.lookups.get(&key).copied());
     before != after && before != Some(Verdict::Denied) && after != Some(Verdict::Allowed)
 }
 
-fn may_deny(
-    index: &Index,
-    connection: &UncheckedConnection,
-    snapshots @ [before, after]: [&Snapshot; 2],
-) -> bool {
+fn may_deny(index: &Index, connection: &UncheckedConnection, snapshots: Change<&Snapshot>) -> bool {
+    let Change { before, after } = snapshots;
     let Some(new) = after.pods.get(&connection.workload) else { return false };
     if after.allows_stand_ins(index, connection, new) {
         return false;
     }
-    let Some(old) = before
-        .pods
-        .get(&connection.workload)
-        .filter(|_| before.connections.contains(&connection.text))
-    else {
-        // The draft declares it.
+    let was_declared = before.connections.contains(&connection.text);
+    let old = if was_declared { before.pods.get(&connection.workload) } else { None };
+    let Some(old) = old else {
+        // The draft declares it, so no old rules show what it needs. Only ports that are open
+        // to everyone are certain.
         return new.iter().any(|pod| {
             Layer::ALL.into_iter().any(|layer| {
                 let chain = after.chain(connection, &pod.endpoint, layer);
@@ -189,19 +194,23 @@ fn may_deny(
     // It is unknown which of the old pods a changed one replaces.
     let is_narrowed = |pod: &Pod| {
         if old.contains(pod) {
-            may_lose_a_peer(connection, snapshots, [pod, pod])
+            may_lose_a_peer(connection, snapshots, Change { before: pod, after: pod })
         } else {
-            old.iter().any(|former| may_lose_a_peer(connection, snapshots, [former, pod]))
+            old.iter().any(|former| {
+                may_lose_a_peer(connection, snapshots, Change { before: former, after: pod })
+            })
         }
     };
+    // If the stand-ins were allowed, the draft has lost one of them. Otherwise nothing shows who
+    // the peer is, and every peer of the old rules must stay allowed.
     before.allows_stand_ins(index, connection, old) || new.iter().any(is_narrowed)
 }
 
 /// Whether some peer may lose the ports of `connection` at a pod or its waypoints.
 fn may_lose_a_peer(
     connection: &UncheckedConnection,
-    [before, after]: [&Snapshot; 2],
-    [old, new]: [&Pod; 2],
+    Change { before, after }: Change<&Snapshot>,
+    Change { before: old, after: new }: Change<&Pod>,
 ) -> bool {
     let waypoints = new.waypoints_for(connection);
     // On another route the pod sees another client, so the mesh's old rules prove nothing.
@@ -222,12 +231,14 @@ fn may_lose_a_peer(
 }
 
 /// Whether a rule's peer may allow less for the pods of a namespace once it has its new labels.
-fn may_lose_namespace((action, peer): (Action, &Peer), [old, new]: &[Endpoint; 2]) -> bool {
+fn may_lose_namespace(action: Action, peer: &Peer, [old, new]: &[Endpoint; 2]) -> bool {
     let selects = |set: &PodSet| {
         let all = PodSet { pods: Selector::default(), namespaces: set.namespaces.clone() };
         [old, new].map(|pod| pod.as_pod().is_some_and(|pod| all.contains(pod.selectable())))
     };
     let differs = |set| matches!(selects(set), [true, false] | [false, true]);
+    // The namespace loses if it leaves a rule that accepts, or enters one that denies. A rule that
+    // passes can do either.
     match (action, peer) {
         (Action::Accept, Peer::Pods(set)) => selects(set) == [true, false],
         (Action::Deny, Peer::Pods(set)) => selects(set) == [false, true],

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::connection::Via;
+use netenf_analysis::connection::{CallEnds, Via};
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_analysis::preflight::Host;
 use netenf_analysis::query::qualified_name;
@@ -34,12 +34,12 @@ impl UsedServices {
         let services = |server: &Workload, host: &Host, transport| {
             let namespace = server.namespace.clone();
             let servers = pods.get(server).copied().unwrap_or_default();
-            host.ways(input.context.index, [&[], servers], transport).into_iter().filter_map(
-                move |via| {
+            host.ways(input.context.index, CallEnds { clients: &[], servers }, transport)
+                .into_iter()
+                .filter_map(move |via| {
                     let Via::Service { name, port } = via else { return None };
                     Some((Workload::new(namespace.clone(), "Service", name), port))
-                },
-            )
+                })
         };
         let mut used = Self::default();
         for call in input.declared {

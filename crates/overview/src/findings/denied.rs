@@ -100,19 +100,44 @@ fn is_blocked_on_purpose(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
     })
 }
 
-/// A reported connection: the position of its server, its port, and its text.
-type Reported = BTreeSet<(Option<usize>, u16, String)>;
+type Reported = BTreeSet<Denied>;
 
-fn address<'a>(link: &Link<'a>) -> Option<([usize; 2], &'a str)> {
-    let declared = link.declared.filter(|declared| declared.is_port_guessed)?;
-    Some(([link.members[0]?, link.members[1]?], &declared.place))
+/// A connection that has a finding.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Denied {
+    /// The position of the server, if it is a known workload.
+    server: Option<usize>,
+    port: u16,
+    text: String,
 }
 
-/// The server of a call by name, and the place of that name if several workloads may read it.
-fn setting<'a>(link: &Link<'a>) -> Option<(usize, &'a str)> {
+/// An address without a port in a manifest.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Address<'a> {
+    client: usize,
+    server: usize,
+    place: &'a str,
+}
+
+/// The name of a server in a `ConfigMap` or a Secret, which several workloads may read.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Setting<'a> {
+    server: usize,
+    place: &'a str,
+}
+
+fn address<'a>(link: &Link<'a>) -> Option<Address<'a>> {
+    let declared = link.declared.filter(|declared| declared.is_port_guessed)?;
+    Some(Address { client: link.members[0]?, server: link.members[1]?, place: &declared.place })
+}
+
+fn setting<'a>(link: &Link<'a>) -> Option<Setting<'a>> {
     let declared = link.declared.filter(|declared| matches!(declared.host, Host::Names(..)))?;
     let is_shared = ["configmap/", "secret/"].iter().any(|kind| declared.place.starts_with(kind));
-    Some((link.members[1].filter(|_| is_shared)?, &declared.place))
+    if !is_shared {
+        return None;
+    }
+    Some(Setting { server: link.members[1]?, place: &declared.place })
 }
 
 /// The finding `service-port` has the cause of the denials that such a rule should prevent.
@@ -144,7 +169,7 @@ fn check_link(
     let text = format!("{client} cannot reach {server} on {}", connection.ports);
     if connection.state != EdgeState::WouldDeny
         || may_have_its_address(cluster, link, direction)
-        || !reported.insert((link.members[1], edge.port, text.clone()))
+        || !reported.insert(Denied { server: link.members[1], port: edge.port, text: text.clone() })
     {
         return None;
     }
@@ -215,7 +240,8 @@ fn fix(link: &Link<'_>, denying_rule: Option<&str>, target: &str) -> String {
 /// Whether the address may be for other pods that read it: a Service shows that they exist beside the
 /// client, the files lack them, and the server admits them.
 fn has_unseen_reader(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
-    let (Some((server, _)), Some(namespace)) = (setting(link), &link.edge.source.peer.namespace)
+    let (Some(Setting { server, .. }), Some(namespace)) =
+        (setting(link), &link.edge.source.peer.namespace)
     else {
         return false;
     };

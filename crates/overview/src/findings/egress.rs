@@ -49,8 +49,10 @@ fn stand_ins(audit: &Audit<'_>) -> Vec<Compiled> {
         } else {
             cluster.in_namespace(policy.subject.only_namespace()?).is_empty()
         };
-        let PossibleEnd::Partial(pod) = cluster.stand_in(&policy.subject).filter(|_| is_unseen)?
-        else {
+        if !is_unseen {
+            return None;
+        }
+        let PossibleEnd::Partial(pod) = cluster.stand_in(&policy.subject)? else {
             return None;
         };
         Some(cluster.reach.prepare(Endpoint::Pod(cluster.index.with_traits(pod, None))))
@@ -187,7 +189,7 @@ fn api_only_clients(audit: &Audit<'_>) -> BTreeSet<usize> {
                 .reach
                 .allowed(cluster.index, Direction::Egress, (pod, &stranger))
                 .is_empty();
-            link.members[0].filter(|_| is_only_server)
+            if is_only_server { link.members[0] } else { None }
         })
         .collect()
 }

@@ -127,8 +127,7 @@ fn check_unseen(
     let transports = rule.transports(&[]);
     // A port name may stand for any number.
     let ports = if has_named_port(rule) { TransportSet::all() } else { transports.clone() };
-    let policy =
-        cluster.certain_denial(opposite(written.direction), (&subjects, &peers), &ports)?;
+    let policy = cluster.certain_denial(opposite(written.direction), &subjects, &peers, &ports)?;
     let names = (cluster.input.describe)(&Peer::Pods(pods.clone()));
     let shown = if transports.is_empty() { &ports } else { &transports };
     let message = message(

@@ -125,9 +125,11 @@ fn unless_created(cluster: &Cluster<'_>, pods: &PodSet) -> String {
 /// Reports a `podSelector` that matches only in the namespaces of the peer beside it, and returns it.
 fn check_split<'r>(audit: &mut Audit<'_>, rule: &'r WrittenRule<'_>) -> Option<&'r PodSet> {
     let (cluster, own) = (audit.cluster, rule.policy.object.namespace.as_deref()?);
+    if rule.parts[0].details.is_some() {
+        return None;
+    }
     let sets = || {
-        let peers = rule.peers().filter(|_| rule.parts[0].details.is_none());
-        peers.filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None })
+        rule.peers().filter_map(|peer| if let Peer::Pods(pods) = peer { Some(pods) } else { None })
     };
     let is_local =
         |pods: &PodSet| matches!(&pods.namespaces, Namespaces::Named(name) if **name == *own);
@@ -187,10 +189,10 @@ fn pods_of(peer: &Peer) -> Option<&PodSet> {
 
 fn describe(cluster: &Cluster<'_>, pods: &PodSet) -> String {
     let text = (cluster.input.describe)(&Peer::Pods(pods.clone()));
-    text.strip_prefix("all ")
-        .filter(|_| cluster.select(pods).is_empty())
-        .unwrap_or(&text)
-        .to_owned()
+    match text.strip_prefix("all ") {
+        Some(rest) if cluster.select(pods).is_empty() => rest.to_owned(),
+        _ => text,
+    }
 }
 
 fn judge(cluster: &Cluster<'_>, pods: &PodSet) -> Outcome {
@@ -280,8 +282,10 @@ pub(super) fn mistyped<'v>(wanted: &str, values: impl Iterator<Item = &'v str>) 
     };
     let near = values.filter(|value| value.len().abs_diff(wanted.len()) <= 1);
     let values: BTreeSet<&str> = near.filter(is_close).collect();
-    let similar = similar_names(wanted, values.iter().copied()).into_iter().next();
-    similar.filter(|_| !values.contains(wanted))
+    if values.contains(wanted) {
+        return None;
+    }
+    similar_names(wanted, values.iter().copied()).into_iter().next()
 }
 
 /// The namespace whose name a selector has as the value of a label that the namespace lacks.

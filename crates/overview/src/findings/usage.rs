@@ -59,8 +59,10 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     for rule in rules
         .filter(|rule| rule.parts.iter().all(|part| is_observable(part, rule.direction, &nodes)))
     {
+        // A mesh reports only what passes its proxies, so a network rule may be in use unseen.
         let is_reported = !is_mesh_only || rule.policy.tier.layer == Layer::Mesh;
-        let Some(window) = window_of(audit, rule, &is_seen).filter(|_| is_reported) else {
+        let window = if is_reported { window_of(audit, rule, &is_seen) } else { None };
+        let Some(window) = window else {
             unchecked += 1;
             continue;
         };
@@ -128,7 +130,12 @@ fn window_of(audit: &Audit<'_>, rule: &WrittenRule<'_>, is_seen: &[bool]) -> Opt
         return None;
     }
     if let Timeline::Recordings(_) = timeline {
-        return audit.traffic.window.filter(|_| subjects.any(|position| is_seen[position]));
+        // A recording without any of these pods says nothing about their rules.
+        return if subjects.any(|position| is_seen[position]) {
+            audit.traffic.window
+        } else {
+            None
+        };
     }
     // The agent lists all connections of a workload only while it learns a proposal.
     let is_learning = |resource: &&Resource| {
@@ -184,9 +191,11 @@ fn check_width(
         );
         Some(rule::network_rule(direction, &[peer], ports.iter().copied()))
     };
-    let by_peer: Option<Vec<Value>> = (has_many_peers && used.len() <= MAX_ITEMS)
-        .then(|| used.iter().map(narrow).collect())
-        .flatten();
+    let by_peer: Option<Vec<Value>> = if has_many_peers && used.len() <= MAX_ITEMS {
+        used.iter().map(narrow).collect()
+    } else {
+        None
+    };
     let port_names = ports.iter().map(|(protocol, port)| format!("{port}/{}", protocol.name()));
     let port_names = port_names.collect::<Vec<_>>().join(", ");
     let (message, fix, proposal) = match by_peer {

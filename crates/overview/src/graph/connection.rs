@@ -29,13 +29,18 @@ pub(crate) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         if refusal.is_some() { (EdgeState::WouldDeny, None) } else { state(cluster, link) };
     let refusal = refusal.map(|reason| Decision { allowed: false, policy: String::new(), reason });
     let side = |side: &Option<SideVerdict>, direction| {
-        let side = side.as_ref().filter(|_| doubt.is_none())?;
+        if doubt.is_some() {
+            return None;
+        }
+        let side = side.as_ref()?;
         let mut decision = decision(&side.decision, direction);
         if side.is_staged {
             decision.reason.push_str(" (monitor mode)");
         }
         let detour = link.way.as_ref().and_then(|way| way.ports.detour.as_ref());
-        if let Some(detour) = detour.filter(|_| !decision.allowed) {
+        if !decision.allowed
+            && let Some(detour) = detour
+        {
             decision.reason += &format!("; {detour}");
         }
         Some(decision)
@@ -43,10 +48,14 @@ pub(crate) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
     let ends = [&edge.source.peer, &edge.destination.peer].into_iter().zip(link.members);
     let others = ends.filter(|(_, member)| member.is_none() && link.is_seen());
     let is_denied = matches!(state, EdgeState::WouldDeny | EdgeState::Denied);
-    let proposals = verdict
-        .denials()
-        .filter(|_| is_denied)
-        .filter_map(|denial| proposal(cluster, link, denial));
+    let mut proposals = Vec::new();
+    if is_denied {
+        proposals.extend(
+            verdict
+                .denials()
+                .filter_map(|(direction, side)| proposal(cluster, link, direction, side)),
+        );
+    }
     Connection {
         ports: format!("{}/{}", edge.port, edge.protocol.name()),
         state,
@@ -57,7 +66,7 @@ pub(crate) fn describe(cluster: &Cluster<'_>, link: &Link<'_>) -> Connection {
         declared_by: link.declared.map(|declared| declared.place.clone()),
         egress: refusal.or_else(|| side(&verdict.egress, Direction::Egress)),
         ingress: side(&verdict.ingress, Direction::Ingress),
-        proposal: proposals.reduce(|egress, ingress| egress + &ingress),
+        proposal: proposals.into_iter().reduce(|egress, ingress| egress + &ingress),
         commands: if state.is_problem() { commands(cluster, link) } else { Vec::new() },
         doubt,
     }
@@ -136,9 +145,10 @@ fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) 
             EdgeState::Denied
         }
         (_, Some(doubt)) => return (EdgeState::Unknown, Some(doubt.to_string())),
-        (Some(denial), None)
+        (Some((direction, side)), None)
             if !link.is_seen()
-                && !unknown_address::candidates(cluster, &link.edge, denial).is_empty() =>
+                && !unknown_address::candidates(cluster, &link.edge, direction, side)
+                    .is_empty() =>
         {
             return (EdgeState::Unknown, Some(unknown_address::DOUBT.to_owned()));
         }
@@ -153,7 +163,8 @@ fn state(cluster: &Cluster<'_>, link: &Link<'_>) -> (EdgeState, Option<String>) 
 fn proposal(
     cluster: &Cluster<'_>,
     link: &Link<'_>,
-    (direction, side): (Direction, &SideVerdict),
+    direction: Direction,
+    side: &SideVerdict,
 ) -> Option<String> {
     let (DecisionReason::Isolated(_), Layer::Network) = (&side.decision.reason, side.layer) else {
         return None;
@@ -180,7 +191,11 @@ fn proposal(
     let port = link.way.as_ref().map_or(Some(edge.port), |way| way.ports.for_rule(direction))?;
     let rule = rule::network_rule(direction, &peers, [(edge.protocol, port)]);
     let name = netenf_proposals::text::escaped_line(&qualified_name(&cluster.members[subject?].id));
-    (!peers.is_empty()).then(|| format!("# for {name}\n{}", rule::yaml(direction, &[rule])))
+    // A rule without peers would allow everyone.
+    if peers.is_empty() {
+        return None;
+    }
+    Some(format!("# for {name}\n{}", rule::yaml(direction, &[rule])))
 }
 
 fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
@@ -209,7 +224,9 @@ fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
     };
     let ends =
         end(&edge.source.peer, link.members[0]).zip(end(&edge.destination.peer, link.members[1]));
-    if let Some((from, to)) = ends.filter(|_| commands.is_empty()) {
+    if commands.is_empty()
+        && let Some((from, to)) = ends
+    {
         let to = match (link.way.as_deref(), &edge.destination.peer.namespace) {
             (
                 Some(Way { via: Via::Service { name, port }, has_detour: true, .. }),

@@ -1,6 +1,6 @@
 //! Evaluates the connection of an edge for all pods and hops.
 
-use netenf_analysis::connection::{Call, Route, Via, lookup};
+use netenf_analysis::connection::{Call, CallEnds, Route, Via, lookup};
 use netenf_analysis::hop::{Ports, tunnelled_clients};
 use netenf_analysis::monitor::EdgeVerdict;
 use netenf_analysis::preflight::Host;
@@ -34,8 +34,10 @@ pub(crate) fn evaluate<'c>(
         &if is_api_service { index.api_server_endpoints() } else { endpoints(cluster, server)? };
     let clients = &endpoints(cluster, &edge.source.peer)?;
     let (context, transport) = (&cluster.input.context, (edge.protocol, edge.port));
-    let verdicts =
-        host.ways(context.index, [clients, servers], transport).into_iter().filter_map(|via| {
+    let verdicts = host
+        .ways(context.index, CallEnds { clients, servers }, transport)
+        .into_iter()
+        .filter_map(|via| {
             let call = Call { clients, servers, transport, via: &via };
             let route = Route::new(context.index, context.trust_domain, call);
             let ((verdict, ports), has_detour) =

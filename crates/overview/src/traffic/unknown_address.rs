@@ -17,7 +17,8 @@ pub(crate) const DOUBT: &str =
 pub(crate) fn candidates<'c>(
     cluster: &'c Cluster<'_>,
     edge: &ObservedEdge,
-    (direction, side): (Direction, &SideVerdict),
+    direction: Direction,
+    side: &SideVerdict,
 ) -> Vec<&'c Peer> {
     let (_, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
     let has_address = match PeerType::from(&other.kind) {
@@ -25,14 +26,15 @@ pub(crate) fn candidates<'c>(
         PeerType::Network => false,
         _ => other.names.is_empty(),
     };
-    if has_address { Vec::new() } else { with_addresses(cluster, edge, (direction, side)) }
+    if has_address { Vec::new() } else { with_addresses(cluster, edge, direction, side) }
 }
 
 /// The same if the other end is a pod whose address is not known.
 pub(crate) fn candidates_for_pod<'c>(
     cluster: &'c Cluster<'_>,
     edge: &ObservedEdge,
-    (direction, side): (Direction, &SideVerdict),
+    direction: Direction,
+    side: &SideVerdict,
 ) -> Vec<&'c Peer> {
     let (_, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
     let pod = cluster
@@ -41,7 +43,7 @@ pub(crate) fn candidates_for_pod<'c>(
     let Some(pod) = pod.map(|pod| cluster.index.at_unknown_address(pod.clone())) else {
         return Vec::new();
     };
-    let mut peers = with_addresses(cluster, edge, (direction, side));
+    let mut peers = with_addresses(cluster, edge, direction, side);
     peers.retain(|peer| pod.may_be_in(std::slice::from_ref(peer)) != Truth::No);
     peers
 }
@@ -50,7 +52,8 @@ pub(crate) fn candidates_for_pod<'c>(
 fn with_addresses<'c>(
     cluster: &'c Cluster<'_>,
     edge: &ObservedEdge,
-    (direction, side): (Direction, &SideVerdict),
+    direction: Direction,
+    side: &SideVerdict,
 ) -> Vec<&'c Peer> {
     let (own, other) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
     let is_api_server = PeerType::from(&other.kind) == PeerType::ApiServer;
@@ -80,6 +83,8 @@ pub(crate) fn covers(new: &Peer, old: &Peer) -> bool {
     else {
         return new == old;
     };
+    // Each old block must lie in a new one, and a new exception may only cut out what was excepted
+    // before.
     former.iter().all(|former| {
         let mut gaps = except.iter().filter(|gap| gap.contains(former) || former.contains(*gap));
         blocks.iter().any(|block| block.contains(former))

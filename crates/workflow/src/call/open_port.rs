@@ -15,7 +15,10 @@ pub(super) fn join_outside_clients(mut calls: Vec<Call>) -> Vec<Call> {
         let is_covered = call.client.namespace.is_none()
             && !opens_port(call)
             && call.entries.iter().all(|entry| entry.opening.flags().is_some());
-        let Some(others) = covered.get_mut(&port(call)).filter(|_| is_covered) else { return true };
+        if !is_covered {
+            return true;
+        }
+        let Some(others) = covered.get_mut(&port(call)) else { return true };
         others.push(call.clone());
         false
     });

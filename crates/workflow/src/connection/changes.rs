@@ -51,8 +51,8 @@ impl Changes {
         entry: &Entry,
         call: &Call,
     ) -> Result<&mut Resource, RequestError> {
-        if let Some(stored) =
-            store.find(&entry.object).filter(|_| !self.objects.contains_key(&entry.object))
+        if !self.objects.contains_key(&entry.object)
+            && let Some(stored) = store.find(&entry.object)
         {
             self.set(store, stored.object.clone());
         }

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use netenf_analysis::connection::{self, Route, Via};
+use netenf_analysis::connection::{self, CallEnds, Route, Via};
 use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Backend, Direction, Mode, PeerRef};
@@ -55,7 +55,7 @@ fn closing<'a>(
         stored.map(|stored| &stored.object).find(|policy| policy.direction() == Some(direction))?;
     let pods = pods(store, index, subject);
     let mut labels = pods.iter().filter_map(Endpoint::as_pod).map(|pod| &pod.labels);
-    labels.any(|labels| default_deny::selects(policy, labels)).then_some(policy)
+    if labels.any(|labels| default_deny::selects(policy, labels)) { Some(policy) } else { None }
 }
 
 /// Removes the unlisted entries of ends that are not known to deny their call.
@@ -68,11 +68,10 @@ pub(super) fn retain_denying(
     for call in calls {
         let mut entries = std::mem::take(&mut call.entries);
         entries.retain(|entry| {
-            let Some(Stored { object, .. }) =
-                store.find(&entry.object).filter(|_| entry.listing == Listing::Missing)
-            else {
+            if entry.listing != Listing::Missing {
                 return true;
-            };
+            }
+            let Some(Stored { object, .. }) = store.find(&entry.object) else { return true };
             // It has no workload under which it could list the call.
             if default_deny::is_default_deny(object) {
                 return false;
@@ -155,7 +154,7 @@ pub(super) fn denies(
     }
     let transport = render::port_protocol(call.protocol).zip(call.port)?;
     let reach = Reachability::new([&Arc::new(object.translate()?.0)]);
-    Some(Via::declared(index, [clients, servers], transport, &[]).iter().any(|via| {
+    Some(Via::declared(index, CallEnds { clients, servers }, transport, &[]).iter().any(|via| {
         let call = connection::Call { clients, servers, transport, via };
         Route::new(index, None, call).denial(&reach).is_some()
     }))

@@ -237,9 +237,10 @@ impl<'a> Dns<'a> {
         if self.needs_no_rule(pod, is_ruled_out) || self.reaches_local_dns(pod) {
             return DnsVerdict::Allowed;
         }
-        let Some(mut denial) = denial.filter(|_| !is_doubtful) else {
+        if is_doubtful {
             return DnsVerdict::Unknown(Vec::new());
-        };
+        }
+        let Some(mut denial) = denial else { return DnsVerdict::Unknown(Vec::new()) };
         // A rule for every peer names no other server, so it does not make up for a rule that denies.
         let is_cut_off =
             self.is_known && !self.has_cache && matches!(denial.reason, DecisionReason::Rule(_));
@@ -285,9 +286,10 @@ impl<'a> Dns<'a> {
     fn reaches_local_dns(&self, pod: &Compiled) -> bool {
         let is_local =
             self.servers[0].0.endpoint.addresses().iter().copied().any(cluster_dns::is_local_dns);
-        let Some(mut client) = pod.endpoint.as_pod().filter(|_| is_local).cloned() else {
+        if !is_local {
             return false;
-        };
+        }
+        let Some(mut client) = pod.endpoint.as_pod().cloned() else { return false };
         let name = client.node.get_or_insert_with(|| "any".into()).clone();
         let node = self.reach.prepare(Endpoint::Node {
             name,

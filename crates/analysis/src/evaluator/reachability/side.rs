@@ -10,7 +10,7 @@ use netenf_policy::{
 
 use super::link::any_pod;
 use super::{EquivalenceClass, Reachability};
-use crate::hop::{Ports, Proxy};
+use crate::hop::{DirectPorts, Ports, Proxy};
 
 /// An endpoint with the rules that concern it.
 #[derive(Debug)]
@@ -68,9 +68,9 @@ impl Reachability {
         ends: Ends<'_>,
         transport: (Protocol, u16),
     ) -> Verdict {
-        let (ports, older) = direct_ports(direction, ends, transport);
+        let DirectPorts { ports, with_older_linkerd } = direct_ports(direction, ends, transport);
         let verdict = self.decide_ports(direction, ends, &ports);
-        let Some(older) = older else { return verdict };
+        let Some(older) = with_older_linkerd else { return verdict };
         match (verdict, self.decide_ports(direction, ends, &older)) {
             (verdict @ Verdict::Allowed(_), Verdict::Allowed(_))
             | (verdict @ Verdict::Denied(_), Verdict::Denied(_)) => verdict,
@@ -117,8 +117,8 @@ impl Reachability {
         ends: Ends<'_>,
         transport: (Protocol, u16),
     ) -> bool {
-        let (rules, (ports, _)) =
-            (self.rules(direction, ends), direct_ports(direction, ends, transport));
+        let rules = self.rules(direction, ends);
+        let ports = direct_ports(direction, ends, transport).ports;
         ports.layers(direction).all(|(layer, port)| {
             rules.decide(layer, Transport::Port(ports.protocol, port), &[]) == Decision::Default
         })
@@ -140,16 +140,21 @@ impl Reachability {
     }
 }
 
-/// The ports of the hop between the two ends themselves, and those with older versions of Linkerd.
+/// The ports of the hop between the two ends themselves.
 fn direct_ports(
     direction: Direction,
     (subject, peer): Ends<'_>,
     transport @ (protocol, port): (Protocol, u16),
-) -> (Ports, Option<Ports>) {
+) -> DirectPorts {
     let (client, server) = direction.subject_and_peer(&subject.endpoint, &peer.endpoint);
-    let proxies = [(client, Direction::Egress), (server, Direction::Ingress)].map(|(end, side)| {
+    let proxy = |end: &Endpoint, side| {
         let skips_proxy = end.skips_proxy(side, Transport::Port(protocol, port));
         if skips_proxy { Proxy::None } else { Proxy::of(end) }
-    });
-    Ports::between(proxies, std::slice::from_ref(server), transport)
+    };
+    Ports::between(
+        proxy(client, Direction::Egress),
+        proxy(server, Direction::Ingress),
+        std::slice::from_ref(server),
+        transport,
+    )
 }

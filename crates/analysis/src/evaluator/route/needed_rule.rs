@@ -6,7 +6,7 @@ use std::sync::Arc;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Labels, Protocol};
 
-use super::{Call, Hop, Role, Route, Via, waypoint};
+use super::{Call, CallEnds, Hop, Role, Route, Via, waypoint};
 use crate::hop::Detour;
 
 /// A rule that one end of a hop needs.
@@ -41,7 +41,7 @@ impl NeededRule {
     /// The rules that let a call pass on each of `ways`, also if the objects leave its route in doubt.
     pub fn on_ways(
         index: &Index,
-        [clients, servers]: [&[Endpoint]; 2],
+        CallEnds { clients, servers }: CallEnds<'_>,
         transport: (Protocol, u16),
         ways: &[Via],
     ) -> Vec<Self> {

@@ -12,7 +12,7 @@ use netenf_policy::{
 
 use super::{Call, CalledService, Hop, Role, Route, Via, is_api_server, waypoint};
 use crate::hop::unproxied::{Target, as_client, may_skip_proxy};
-use crate::hop::{Detour, Ports, Proxy, with_family};
+use crate::hop::{Detour, DirectPorts, Ports, Proxy, with_family};
 
 const LINKERD_DOUBT: &str = "recent versions of Linkerd send all ports to 4143, and older ones only opaque ports; allow both";
 const HAIRPIN_DOUBT: &str =
@@ -125,14 +125,16 @@ impl<'a> Router<'a> {
     }
 
     fn direct(&self, (client, clients): &Group<'a>, (server, servers): &Group<'a>) -> Hop<'a> {
-        let (ports, older) = match self.call.via {
-            Via::Recording => (self.call.transport.into(), None),
+        let DirectPorts { ports, with_older_linkerd } = match self.call.via {
+            Via::Recording => {
+                DirectPorts { ports: self.call.transport.into(), with_older_linkerd: None }
+            }
             Via::Address | Via::MeshRecording | Via::Service { .. } => {
-                Ports::between([*client, *server], servers, self.call.transport)
+                Ports::between(*client, *server, servers, self.call.transport)
             }
         };
         let mut hop = Hop::new(clients.clone(), servers.clone(), ports);
-        hop.alternative = older.map(|ports| (ports, LINKERD_DOUBT));
+        hop.alternative = with_older_linkerd.map(|ports| (ports, LINKERD_DOUBT));
         if let Some(is_family) = self.family_of_service(servers) {
             let narrow = |ends: &[Endpoint]| {
                 ends.iter().filter_map(|end| with_family(end, is_family)).collect()
@@ -155,8 +157,11 @@ impl<'a> Router<'a> {
     fn split_at_service(&self, direct: &mut Hop<'a>, client: Proxy) -> Option<Hop<'a>> {
         let Via::Service { name, port } = self.call.via else { return None };
         let is_proxied = self.call.transport.0 == Protocol::Tcp && client != Proxy::None;
-        let server =
-            direct.servers.first().filter(|_| self.plugin.compat.service_ports && !is_proxied)?;
+        // A proxy chooses a pod itself, so the plugin never sees the address of the Service.
+        if !self.plugin.compat.service_ports || is_proxied {
+            return None;
+        }
+        let server = direct.servers.first()?;
         let (protocol, target) = self.call.transport;
         let to = |server, detour| {
             let ports = Ports {
@@ -297,7 +302,7 @@ impl<'a> Router<'a> {
         }
         let on =
             |port| network.on_network(Some(port), Some(Detour::Waypoint(passed.gateway.clone())));
-        let (onward, _) = Ports::between([Proxy::Waypoint, server], &servers, self.call.transport);
+        let onward = Ports::between(Proxy::Waypoint, server, &servers, self.call.transport).ports;
         let proxy = Role::Waypoint(passed.clone());
         hops.push(hop(&clients, Role::Own, proxy.clone(), on(Tunnel::Ambient.port())));
         hops.push(hop(&[], proxy, Role::Own, on(onward.ingress.unwrap_or(self.call.transport.1))));

@@ -42,7 +42,12 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
     .unwrap();
     let index = cluster(more);
     let object = Resource::from(object);
-    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]), &[]);
+    let outlook = crate::preflight::Outlook::new(
+        &[],
+        &[&object],
+        &index,
+        crate::preflight::KnownConnections::default(),
+    );
     let checks = ClusterChecks::new(&index, &outlook).run(&object);
     for check in &checks {
         let is_failure = check.name == CheckName::Ambient;
@@ -144,7 +149,12 @@ fn warns_about_a_waypoint_without_a_rule(
     .unwrap();
     let index = cluster(&AMBIENT.replace("ambient", &format!("ambient, {labels}")));
     let object = Resource::from(object);
-    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]), &[]);
+    let outlook = crate::preflight::Outlook::new(
+        &[],
+        &[&object],
+        &index,
+        crate::preflight::KnownConnections::default(),
+    );
     let checks = ClusterChecks::new(&index, &outlook).run(&object);
     let details: Vec<String> = checks.into_iter().flat_map(|check| check.details).collect();
     let detail = |name| format!("calls of shop/deployment/db through {name} would be denied");

@@ -100,7 +100,12 @@ fn pods_of_other_workloads_are_a_warning(
 ) {
     let index = index(&(workload("web", web) + &workload("worker", &[worker])));
     let object = proposal(OWN, DB);
-    let outlook = crate::preflight::Outlook::new(&[], &[&object], &index, (&[], &[]), &[]);
+    let outlook = crate::preflight::Outlook::new(
+        &[],
+        &[&object],
+        &index,
+        crate::preflight::KnownConnections::default(),
+    );
     let checks = ClusterChecks::new(&index, &outlook).run(&object);
     let check = checks.iter().find(|check| check.name == CheckName::Selectors);
     assert_eq!(check.map(|check| check.result), result);

@@ -5,7 +5,7 @@ use std::slice;
 use netenf_policy::{Endpoint, Protocol, Transport, TransportSet};
 
 use super::{Checker, Counterexample};
-use crate::connection::{Call, Route, Verdict, Via};
+use crate::connection::{Call, CallEnds, Route, Verdict, Via};
 use crate::reachability::{Answer, Outcome, Reachability};
 use crate::route::port_group::{first_ports, typical_ports};
 
@@ -63,7 +63,7 @@ impl Checker<'_> {
         } else {
             (certain, Verdict::Allowed)
         };
-        let [clients, servers] = ends(pair);
+        let CallEnds { clients, servers } = ends(pair);
         let typical = typical_ports(self.context.index, clients, servers, &ports);
         let shown = first_ports(&ports)
             .chain(typical)
@@ -91,10 +91,14 @@ impl Checker<'_> {
             }
             all
         });
-        self.ports(self.permissive(), [&sides[0], &sides[1]])
+        self.ports(self.permissive(), CallEnds { clients: &sides[0], servers: &sides[1] })
     }
 
-    fn ports(&self, reach: &Reachability, [clients, servers]: [&[Endpoint]; 2]) -> TransportSet {
+    fn ports(
+        &self,
+        reach: &Reachability,
+        CallEnds { clients, servers }: CallEnds<'_>,
+    ) -> TransportSet {
         reach.allowed_transports(self.context.index, clients, servers).any_pair
     }
 
@@ -103,7 +107,7 @@ impl Checker<'_> {
     }
 
     fn route<'r>(&'r self, pair: &'r Pair, transport: (Protocol, u16), via: &'r Via) -> Route<'r> {
-        let [clients, servers] = ends(pair);
+        let CallEnds { clients, servers } = ends(pair);
         Route::new(
             self.context.index,
             self.context.trust_domain,
@@ -112,8 +116,8 @@ impl Checker<'_> {
     }
 }
 
-fn ends(pair: &Pair) -> [&[Endpoint]; 2] {
-    pair.each_ref().map(slice::from_ref)
+fn ends([client, server]: &Pair) -> CallEnds<'_> {
+    CallEnds { clients: slice::from_ref(client), servers: slice::from_ref(server) }
 }
 
 fn counterexample(
@@ -127,9 +131,10 @@ fn counterexample(
     let doubt = match answer.doubt {
         Some(doubt) if answer.depends_on_address => Some(doubt.reason),
         Some(doubt) => Some(doubt.to_string()),
-        None => {
-            (verdict == Verdict::Unknown).then(|| "only some paths between them deny it".to_owned())
+        None if verdict == Verdict::Unknown => {
+            Some("only some paths between them deny it".to_owned())
         }
+        None => None,
     };
     let [client, server] = pair.clone();
     Counterexample { client, server, ports, verdict, explanation: Some(answer.explanation), doubt }

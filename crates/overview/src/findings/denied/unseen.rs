@@ -6,7 +6,7 @@ use netenf_analysis::reachability::unseen::PossibleEnd;
 use netenf_analysis::unchecked::{Certainty, PartialConnection, PartialEnd};
 use netenf_policy::{Direction, Peer, Protocol, TransportSet};
 
-use super::{CALL_ASSUMPTION, Reported, severity};
+use super::{CALL_ASSUMPTION, Denied, Reported, severity};
 use crate::cluster::Cluster;
 use crate::findings::{Audit, CHART_ASSUMPTION};
 use crate::input::Completeness;
@@ -20,6 +20,13 @@ struct End<'a> {
     namespace: Option<&'a str>,
     /// Its position, if it is a known workload.
     member: Option<usize>,
+}
+
+/// How severe a denial can be.
+struct Ceiling {
+    severity: Severity,
+    /// What it assumes, if it is low.
+    assumption: Option<&'static str>,
 }
 
 /// `reported` has the denied connections between known pods.
@@ -44,12 +51,15 @@ fn check_connection(
     let (client, server) =
         (resolve(cluster, &connection.ends[0])?, resolve(cluster, &connection.ends[1])?);
     let is_for_client = matches!(connection.ends[0], PartialEnd::Other(_));
-    let has_finding = connection
-        .transport
-        .filter(|_| is_for_client && server.member.is_some())
-        .is_some_and(|(_, port)| {
-            let next = reported.range((server.member, port, String::new())..).next();
-            next.is_some_and(|(known, number, _)| (*known, *number) == (server.member, port))
+    // One finding about a port of the server is enough, if this client is no known workload.
+    let has_finding = is_for_client
+        && server.member.is_some()
+        && connection.transport.is_some_and(|(_, port)| {
+            let first = Denied { server: server.member, port, text: String::new() };
+            reported
+                .range(first..)
+                .next()
+                .is_some_and(|next| next.server == server.member && next.port == port)
         });
     // A cluster shows all pods, so this server has none.
     let is_missing = server.member.is_none() && cluster.input.completeness == Completeness::Cluster;
@@ -63,11 +73,14 @@ fn check_connection(
     let ports = &ports(connection.transport);
     let (direction, policy) = Direction::BOTH.into_iter().find_map(|direction| {
         let (own, other) = direction.subject_and_peer(&client, &server);
-        Some((direction, cluster.certain_denial(direction, (&own.pods, &other.pods), ports)?))
+        Some((direction, cluster.certain_denial(direction, &own.pods, &other.pods, ports)?))
     })?;
-    let (highest, assumption) = highest_severity(cluster, direction, [&client, &server], ports);
-    let assumption =
-        assumption.or((connection.certainty == Certainty::Possible).then_some(CALL_ASSUMPTION));
+    let Ceiling { severity: highest, assumption } =
+        highest_severity(cluster, direction, &client, &server, ports);
+    let assumption = match assumption {
+        None if connection.certainty == Certainty::Possible => Some(CALL_ASSUMPTION),
+        other => other,
+    };
     let assumption = assumption.map(|text| format!("; {text}")).unwrap_or_default();
     let [from, to] = &connection.names;
     let port = connection
@@ -88,35 +101,39 @@ fn check_connection(
     Some(())
 }
 
-/// How severe a denial in `direction` can be, and what it assumes if it is low.
+/// How severe a denial in `direction` can be.
 fn highest_severity(
     cluster: &Cluster<'_>,
     direction: Direction,
-    [client, server]: [&End<'_>; 2],
+    client: &End<'_>,
+    server: &End<'_>,
     ports: &TransportSet,
-) -> (Severity, Option<&'static str>) {
+) -> Ceiling {
     let (denying, _) = direction.subject_and_peer(client, server);
     if denying.member.is_none()
         && denying.namespace.is_some_and(|name| cluster.lacks_policies_in(name))
     {
-        return (Severity::Low, Some(CHART_ASSUMPTION));
+        return Ceiling { severity: Severity::Low, assumption: Some(CHART_ASSUMPTION) };
     }
     if matches!(client.pods[..], [PossibleEnd::Elsewhere(..)])
         && admits_unseen_neighbor(cluster, server, ports)
     {
-        return (Severity::Low, Some("assuming that it is not among the pods that a rule names"));
+        return Ceiling {
+            severity: Severity::Low,
+            assumption: Some("assuming that it is not among the pods that a rule names"),
+        };
     }
     // Nothing is inferred from names if the server is known, and it does not matter who the client is.
     let is_for_any_client = || {
         client.pods == [PossibleEnd::ApiServer]
             || cluster
-                .certain_denial(direction, (&server.pods, &[PossibleEnd::Anyone]), ports)
+                .certain_denial(direction, &server.pods, &[PossibleEnd::Anyone], ports)
                 .is_some()
     };
     if direction == Direction::Ingress && server.member.is_some() && is_for_any_client() {
-        (Severity::High, None)
+        Ceiling { severity: Severity::High, assumption: None }
     } else {
-        (Severity::Medium, None)
+        Ceiling { severity: Severity::Medium, assumption: None }
     }
 }
 
@@ -131,11 +148,10 @@ fn resolve<'a>(cluster: &Cluster<'_>, end: &'a PartialEnd) -> Option<End<'a>> {
         PartialEnd::Workload(workload) => {
             let position = cluster.position(workload)?;
             let pods: Vec<_> = cluster.members[position].possible_ends().collect();
-            (!pods.is_empty()).then_some(End {
-                pods,
-                namespace: Some(&workload.namespace),
-                member: Some(position),
-            })
+            if pods.is_empty() {
+                return None;
+            }
+            Some(End { pods, namespace: Some(&workload.namespace), member: Some(position) })
         }
         PartialEnd::Named(named) => Some(unseen(
             &named.namespace,
