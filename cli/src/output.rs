@@ -27,11 +27,12 @@ pub(crate) use print::{
 };
 pub(crate) use rule::{peers, ports, restriction};
 pub(crate) use serialize::{
-    YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
+    Items, Sorted, YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents,
+    yaml_value,
 };
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
-pub(crate) use transports::{ports_json, ports_text};
+pub(crate) use transports::{PortsJson, ports_json, ports_text};
 pub(crate) use wrap::{terminal_width, wrapped};
 
 /// Values of `--output` for commands that print either text or JSON.

@@ -3,20 +3,19 @@
 use std::path::PathBuf;
 
 use netenf_analysis::endpoint::endpoint_name;
-use netenf_analysis::query::{Lookup, Query, QueryAnswer, Verdict};
-use netenf_api::Tier as ApiTier;
-use netenf_policy::{
-    DecisionReason, ExplainedDecision, Explanation, Layer, PolicyObject, Protocol, RuleId, Tier,
-};
-use serde_json::{Value, json};
+use netenf_analysis::query::{Query, QueryAnswer, Verdict};
+use netenf_policy::{Explanation, Protocol};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, colored, escaped, pluralize, print};
+use crate::output::{self, Sorted, colored, escaped, pluralize, print};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod all;
 mod expect;
+pub(super) mod json;
+
+use json::AnswerJson;
 
 /// Check whether policies allow a connection, and show which rules decide
 ///
@@ -100,7 +99,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     answer.notes.iter().for_each(|note| report_note(note));
     print(&match args.output {
         None => text(&query, &answer),
-        Some(_) => output::json(&as_json(&query, &answer, &policies.ignored()))?,
+        Some(_) => output::json(&Sorted(AnswerJson::new(&query, &answer, &policies.ignored())))?,
     })?;
     let exit = match answer.verdict {
         Verdict::Allowed => Exit::Done,
@@ -178,40 +177,6 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
     text + "\n"
 }
 
-fn as_json(query: &Query, answer: &QueryAnswer, left_out: &[&str]) -> Value {
-    let Explanation { egress, ingress } = &answer.explanation;
-    let lookup = answer.lookup.as_ref().map(|Lookup { name, verdict, reason }| {
-        json!({"name": name, "verdict": json_verdict(*verdict), "reason": reason})
-    });
-    let families = answer.families.map(|families| {
-        json!({ "IPv4": verdict_name(families.ipv4), "IPv6": verdict_name(families.ipv6) })
-    });
-    json!({
-        "from": query.from.to_string(),
-        "to": query.to,
-        "port": query.port,
-        "protocol": query.protocol.name(),
-        "verdict": json_verdict(answer.verdict),
-        "egress": decision_json(egress),
-        "ingress": decision_json(ingress),
-        "pairs": answer.pairs,
-        "denied": answer.denied,
-        "partlyAllowed": answer.allowed_pair.is_some(),
-        "families": families,
-        "lookup": lookup,
-        "remarks": answer.remarks,
-        "leftOut": left_out,
-    })
-}
-
-fn json_verdict(verdict: Verdict) -> &'static str {
-    match verdict {
-        Verdict::Allowed => verdict_name(true),
-        Verdict::Denied => verdict_name(false),
-        Verdict::Unknown => "unknown",
-    }
-}
-
 /// The words for an answer, and their colour.
 fn answer_text(answer: &QueryAnswer) -> (&'static str, u8) {
     if answer.allowed_pair.is_some() {
@@ -232,72 +197,6 @@ fn verdict_text(verdict: Verdict) -> (&'static str, u8) {
 
 fn verdict_name(is_allowed: bool) -> &'static str {
     if is_allowed { "allow" } else { "deny" }
-}
-
-fn decision_json(decision: &ExplainedDecision) -> Value {
-    let mut value = json!({"verdict": verdict_name(decision.is_allowed)});
-    add_fields(&mut value, reason_json(&decision.reason));
-    if let Some(nearest) = &decision.nearest_rule {
-        let mut rule = rule_json(&nearest.rule);
-        rule["lacked"] =
-            nearest.mismatches.iter().map(|mismatch| format!("{mismatch:?}")).collect();
-        value["nearest"] = rule;
-    }
-    value
-}
-
-/// The reason of a decision, with the tier, policy and rule if there is one.
-pub(crate) fn reason_json(reason: &DecisionReason) -> Value {
-    match reason {
-        DecisionReason::NotAPod => json!({"reason": "NoPod"}),
-        DecisionReason::SamePod => json!({"reason": "Itself"}),
-        DecisionReason::OwnNode => json!({"reason": "OwnNode"}),
-        DecisionReason::Default => json!({"reason": "Default"}),
-        DecisionReason::Rule(rule) => {
-            let mut value = json!({"reason": "Rule"});
-            add_fields(&mut value, rule_json(rule));
-            value
-        }
-        DecisionReason::Isolated(policies) => json!({
-            "reason": "NoRule",
-            "tier": ApiTier::NetworkPolicy,
-            "policy": policies.first().map(object_json),
-            "policies": policies.iter().map(object_json).collect::<Vec<_>>(),
-        }),
-    }
-}
-
-fn rule_json(rule: &RuleId) -> Value {
-    let mut value = json!({
-        "tier": netenf_objects::translation::api_tier(&rule.tier),
-        "policy": object_json(&rule.policy),
-        "rule": rule.index,
-    });
-    if let Some(name) = &rule.name {
-        value["ruleName"] = json!(&**name);
-    }
-    if ![Tier::ADMIN, Tier::NETWORK_POLICY, Tier::BASELINE]
-        .iter()
-        .any(|tier| tier.name == rule.tier.name)
-        && rule.tier.layer == Layer::Network
-    {
-        value["tierName"] = json!(rule.tier.name);
-    }
-    value
-}
-
-pub(crate) fn object_json(object: &PolicyObject) -> Value {
-    let mut value = json!({"kind": &*object.kind, "name": &*object.name});
-    if let Some(namespace) = &object.namespace {
-        value["namespace"] = json!(&**namespace);
-    }
-    value
-}
-
-fn add_fields(value: &mut Value, more: Value) {
-    if let (Some(fields), Value::Object(more)) = (value.as_object_mut(), more) {
-        fields.extend(more);
-    }
 }
 
 #[cfg(test)]

@@ -8,11 +8,12 @@ use netenf_client::ClientError;
 use netenf_derive::backend::{self, delivery};
 use netenf_derive::{Derivation, Language, NoEnforcer};
 use netenf_objects::object::Detail;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, Sorted, escaped, print, report};
 use crate::wiring::derivation::{
     DeriveArgs, Inputs, Secrets, has_agent_for_istio, is_incomplete, lacks_objects,
     other_backend_error, still_blocked, store, summary,
@@ -129,6 +130,15 @@ enum Tool {
 enum Format {
     Yaml,
     Json,
+}
+
+/// The objects in `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct List {
+    api_version: &'static str,
+    kind: &'static str,
+    items: Vec<Value>,
 }
 
 /// Runs the command.
@@ -373,7 +383,7 @@ impl Args {
         }
         print(&match self.output {
             Some(Format::Json) => {
-                output::json(&json!({"apiVersion": "v1", "kind": "List", "items": objects}))?
+                output::json(&Sorted(List { api_version: "v1", kind: "List", items: objects }))?
             }
             Some(Format::Yaml) | None => objects
                 .iter()

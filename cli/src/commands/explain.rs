@@ -8,16 +8,16 @@ use netenf_analysis::query::{
 use netenf_analysis::reachability::{GroupLink, Link, LinkEndpoint, Reachability};
 use netenf_api::Mode;
 use netenf_learn::Workload;
-use netenf_policy::{AddressRange, Direction, Endpoint, Layer, address_range};
+use netenf_policy::{Direction, Endpoint, Layer, address_range};
 use netenf_store::Resource;
-use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, Table, escaped, print};
+use crate::output::{self, JsonFormat, Sorted, Table, escaped, print};
 use crate::wiring::policies::PolicyInput;
 
 mod all_links;
+pub(super) mod json;
 mod rules;
 
 use rules::{DirectionRules, MeshRules};
@@ -118,8 +118,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         print(&match args.output {
             None => explained.iter().map(text).collect::<Vec<_>>().join("\n"),
             Some(JsonFormat::Json) => {
-                let items: Vec<Value> = explained.iter().map(as_json).collect();
-                output::json(&json!({ "items": items, "leftOut": policies.ignored() }))?
+                output::json(&Sorted(json::Report::new(&explained, policies.ignored())))?
             }
         })?;
     }
@@ -261,52 +260,4 @@ fn shortened(names: &[impl ToString]) -> String {
         shown.push(format!("+{}", names.len() - SHOWN));
     }
     shown.join(",")
-}
-
-fn as_json(explained: &Explained) -> Value {
-    let direction_json = |direction, explained_direction: &ExplainedDirection| {
-        let mut value = explained_direction.rules.json();
-        value["monitoring"] = explained_direction.monitoring.monitoring_json();
-        for (field, links) in [("peers", &explained.links), ("unknownPeers", &explained.unknown)] {
-            let peers = explained.peers(links, direction).map(|(peer, link)| {
-                let mut entry = endpoint_json(peer);
-                entry["ports"] = json!(output::ports_json(&link.allowed));
-                entry["allPods"] = json!(!link.allowed.is_partial());
-                entry
-            });
-            value[field] = peers.collect();
-        }
-        value
-    };
-    json!({
-        "workload": workload_json(&explained.workload),
-        "istio": explained.istio.iter().map(MeshRules::json).collect::<Vec<_>>(),
-        "ingress": direction_json(Direction::Ingress, &explained.ingress),
-        "egress": direction_json(Direction::Egress, &explained.egress),
-    })
-}
-
-/// An endpoint as JSON.
-pub(crate) fn endpoint_json(endpoint: &LinkEndpoint) -> Value {
-    match endpoint {
-        LinkEndpoint::Workload(workload) => workload_json(workload),
-        LinkEndpoint::Nodes(names) => {
-            json!({"nodes": names.iter().map(|one| &**one).collect::<Vec<_>>()})
-        }
-        LinkEndpoint::DomainNames(patterns) => {
-            json!({"names": patterns.iter().map(ToString::to_string).collect::<Vec<_>>()})
-        }
-        LinkEndpoint::ExternalAddresses(ranges) => {
-            let blocks = ranges.iter().flat_map(|range: &AddressRange| range.blocks());
-            json!({"addresses": blocks.map(|block| block.to_string()).collect::<Vec<_>>()})
-        }
-    }
-}
-
-fn workload_json(workload: &Workload) -> Value {
-    json!({
-        "kind": &*workload.kind,
-        "namespace": &*workload.namespace,
-        "name": &*workload.name,
-    })
 }

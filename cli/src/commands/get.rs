@@ -1,17 +1,18 @@
 //! `get`: lists proposals and policies.
 
 use clap::ValueEnum;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use netenf_api::{Mode, Provenance, RuleEvidence};
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{State, end_of_trial, has_time_limit};
 use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_store::{Resource, Stored};
-use serde_json::json;
+use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, OrTemplate, Table, print, report, report_advice};
+use crate::output::{self, OrTemplate, Sorted, Table, print, report, report_advice};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
@@ -60,6 +61,16 @@ enum Format {
     Yaml,
     Name,
     Tree,
+}
+
+/// The output of `-o json`, as kubectl has it.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct List<T> {
+    api_version: &'static str,
+    kind: &'static str,
+    metadata: ListMeta,
+    items: Vec<T>,
 }
 
 /// Runs the command.
@@ -151,11 +162,11 @@ impl Args {
             Some(Format::Json) if self.watch.is_given() || (is_named && output::has_template()) => {
                 objects.map(output::json_line).collect()
             }
-            Some(Format::Json) => output::json(&json!({
-                "apiVersion": "v1",
-                "kind": "List",
-                "metadata": {},
-                "items": objects.collect::<Vec<_>>(),
+            Some(Format::Json) => output::json(&Sorted(List {
+                api_version: "v1",
+                kind: "List",
+                metadata: ListMeta::default(),
+                items: objects.collect(),
             })),
             Some(Format::Yaml) if self.watch.is_given() => {
                 objects.map(|object| Ok(output::yaml(object)? + output::YAML_SEPARATOR)).collect()

@@ -1,12 +1,13 @@
 //! `history`: lists the revisions of proposals and policies.
 
-use netenf_proposals::lifecycle::{ResourceKey, unrecorded_revert};
+use netenf_proposals::lifecycle::{ResourceKey, Revision, unrecorded_revert};
 use netenf_workflow::StoreView as _;
+use serde::Serialize;
 use serde_json::json;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, Table, print, report};
+use crate::output::{self, Items, JsonFormat, Sorted, Table, print, report};
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -30,6 +31,14 @@ pub(crate) struct Args {
     /// Output: json
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<JsonFormat>,
+}
+
+/// An item of `-o json`.
+#[derive(Serialize)]
+struct RevisionJson {
+    namespace: String,
+    name: String,
+    revision: Revision,
 }
 
 /// Runs the command.
@@ -63,14 +72,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 revision.author.clone().unwrap_or_default(),
                 revision.summary.clone(),
             ]);
-            items.push(json!({"namespace": namespace, "name": name, "revision": revision}));
+            items.push(RevisionJson { namespace: namespace.clone(), name: name.clone(), revision });
         }
     }
     if items.is_empty() {
         report("no revisions found; only changes by commands are recorded");
     }
     print(&match args.output {
-        Some(JsonFormat::Json) => output::json(&json!({"items": items}))?,
+        Some(JsonFormat::Json) => output::json(&Sorted(Items { items }))?,
         None if table.is_empty() => String::new(),
         None => table.text(true),
     })?;

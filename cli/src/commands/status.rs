@@ -1,17 +1,21 @@
 //! `status`: shows the counts of everything that was learned into a folder or a cluster.
 
+use std::collections::BTreeMap;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Mode;
 use netenf_learn::Subjects;
 use netenf_learn::proposal::Funnel;
 use netenf_proposals::text::describe_unexpected_denials;
 use netenf_store::Resource;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, OrTemplate, escaped, print, report};
-use crate::wiring::learned_state::{Dropped, LearnedState};
+use crate::output::{self, JsonFormat, OrTemplate, Sorted, escaped, print, report};
+use crate::wiring::learned_state::{Dropped, LearnedState, Unassigned};
+use crate::wiring::recording_report::FunnelJson;
 use crate::wiring::session::Session;
 use crate::wiring::{self, recording_report};
 
@@ -44,6 +48,25 @@ pub(crate) struct Args {
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     #[arg(value_parser = OrTemplate(JsonFormat::Json))]
     output: Option<JsonFormat>,
+}
+
+/// The output of `-o json` for a folder.
+#[derive(Serialize)]
+struct StatusJson<'a> {
+    #[serde(flatten)]
+    funnel: Sorted<FunnelJson<'a>>,
+    window: WindowJson<'a>,
+    nodes: &'a BTreeMap<String, String>,
+    unplaced: &'a [Unassigned],
+    cut: &'a Dropped,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct WindowJson<'a> {
+    first: Option<&'a Time>,
+    last: Option<&'a Time>,
+    recorded_seconds: Option<i64>,
 }
 
 /// Runs the command.
@@ -91,17 +114,18 @@ fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Ve
     .collect()
 }
 
-fn as_json(state: &LearnedState, funnel: &Funnel) -> serde_json::Value {
-    let mut value = recording_report::funnel_json(funnel);
-    value["window"] = json!({
-        "first": state.first,
-        "last": state.last,
-        "recordedSeconds": state.recorded().window(),
-    });
-    value["nodes"] = json!(state.nodes);
-    value["unplaced"] = json!(state.unassigned);
-    value["cut"] = json!(state.dropped);
-    value
+fn as_json<'a>(state: &'a LearnedState, funnel: &'a Funnel) -> Sorted<StatusJson<'a>> {
+    Sorted(StatusJson {
+        funnel: recording_report::funnel_json(funnel),
+        window: WindowJson {
+            first: state.first.as_ref(),
+            last: state.last.as_ref(),
+            recorded_seconds: state.recorded().window(),
+        },
+        nodes: &state.nodes,
+        unplaced: &state.unassigned,
+        cut: &state.dropped,
+    })
 }
 
 fn unexpected_denials(session: &Session, namespace: Option<&str>) -> Option<String> {

@@ -1,10 +1,11 @@
 //! `version`: prints the version of the program and of the API.
 
 use netenf_client::{Connection, version_skew};
+use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, Sorted, escaped, print, report};
 
 /// Print the version
 ///
@@ -32,6 +33,24 @@ pub(crate) struct Args {
     output: Option<output::JsonFormat>,
 }
 
+/// The output of `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Versions<'a> {
+    version: &'a str,
+    commit: Option<&'a str>,
+    api_version: &'a str,
+    /// Set if the agent was asked and found.
+    #[serde(flatten)]
+    agent: Option<AgentVersion<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct AgentVersion<'a> {
+    agent_version: Option<&'a str>,
+}
+
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let version = env!("CARGO_PKG_VERSION");
@@ -39,15 +58,15 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let commit = option_env!("NETENF_COMMIT");
     let origin = commit.map(|commit| format!(" commit {commit}")).unwrap_or_default();
     let mut text = format!("kubectl-netenf {version} ({api}){origin}\n");
-    let mut json = serde_json::json!({"version": version, "commit": commit, "apiVersion": api});
+    let mut json = Versions { version, commit, api_version: &api, agent: None };
     let leader = args.agent.then(|| Connection::open(&global.kube.options())?.leader());
     if let Some(Ok(leader)) = &leader {
         let version = leader.version.as_deref().unwrap_or("<unknown>");
         text += &format!("netenf-agent {version} ({}/{})\n", leader.namespace, leader.pod);
-        json["agentVersion"] = leader.version.clone().into();
+        json.agent = Some(AgentVersion { agent_version: leader.version.as_deref() });
     }
     print(&match args.output {
-        Some(output::JsonFormat::Json) => output::json(&json)?,
+        Some(output::JsonFormat::Json) => output::json(&Sorted(json))?,
         None => escaped(&text),
     })?;
     let leader = leader

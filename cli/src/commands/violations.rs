@@ -12,7 +12,6 @@ use netenf_proposals::text::{
 };
 use netenf_store::Stored;
 use netenf_workflow::{ConnectionKey, StoreView as _, allow_into, group_drops};
-use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
 use crate::clock;
@@ -29,6 +28,7 @@ use crate::wiring::watch::WatchArgs;
 
 mod agent_drops;
 mod direct;
+mod json;
 mod table;
 mod watch;
 
@@ -378,8 +378,8 @@ impl Args {
             Format::Table | Format::Wide => {
                 self.table(global, entries, denials).next_rows(!self.no_headers, &mut Vec::new())
             }
-            Format::Json => output::json(&as_json(entries, denials))?,
-            Format::Yaml => output::yaml_value(&as_json(entries, denials))?,
+            Format::Json => output::json(&json::list(entries, denials))?,
+            Format::Yaml => output::yaml_value(&json::list(entries, denials))?,
             Format::Name => entries
                 .iter()
                 .map(|entry| output::violation_name(&entry.violation.id) + "\n")
@@ -404,36 +404,6 @@ fn total(entries: &[ListedViolation<'_>]) -> String {
     let connections = usize::try_from(connections).unwrap_or_default();
     let violations = pluralize(entries.len(), "violation");
     format!("{violations} with {}", pluralize(connections, "connection"))
-}
-
-/// The violations with the names of their policies, and the denials by policies of others.
-fn as_json(entries: &[ListedViolation<'_>], denials: &[Violation]) -> Value {
-    let record = |entry: &ListedViolation<'_>| {
-        let key = entry.policy.object.key();
-        let mut record = json!(entry.violation);
-        record["connection"] = json!(connection_of(entry).id());
-        record["policy"] = json!({"namespace": key.namespace, "name": key.name});
-        if let Some(acknowledged) = entry.acknowledged {
-            record["acknowledged"] = json!({
-                "reason": acknowledged.reason,
-                "at": acknowledged.acknowledged_at,
-                "by": acknowledged.acknowledged_by,
-            });
-        }
-        record
-    };
-    let denials = denials.iter().map(|denial| {
-        let by = denial.decided_by.as_ref();
-        let mut record = json!(denial);
-        record["policy"] = json!({
-            "namespace": by.and_then(|by| by.namespace.as_ref()),
-            "name": by.and_then(|by| by.name.as_ref()),
-        });
-        record["connection"] = json!(ConnectionKey::of_denial(denial).id());
-        record["ours"] = json!(false);
-        record
-    });
-    json!({"items": entries.iter().map(record).chain(denials).collect::<Vec<_>>()})
 }
 
 /// Warns if the list of a policy is full and older violations are missing.

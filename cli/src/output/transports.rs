@@ -3,7 +3,21 @@
 use netenf_analysis::reachability::AllowedTransports;
 use netenf_policy::{Protocol, TransportSet};
 use netenf_proposals::text::transports_text as text;
-use serde_json::{Value, json};
+use serde::Serialize;
+
+/// A port, a range of ports, or a whole protocol.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct PortsJson {
+    protocol: &'static str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    port: Option<u16>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    end_port: Option<u16>,
+    /// False or absent.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    all_pods: Option<bool>,
+}
 
 /// The allowed ports as text; those between only some pods are last: `80/TCP,443/TCP (some pods)`.
 pub(crate) fn ports_text(allowed: &AllowedTransports) -> String {
@@ -31,36 +45,32 @@ fn partial(allowed: &AllowedTransports) -> TransportSet {
 
 /// The allowed ports as JSON, one entry per range; `allPods` is false if only some pods may
 /// connect.
-pub(crate) fn ports_json(allowed: &AllowedTransports) -> Vec<Value> {
+pub(crate) fn ports_json(allowed: &AllowedTransports) -> Vec<PortsJson> {
     let mut entries = json(&allowed.every_pair);
     let partial = json(&allowed.any_pair.difference(&allowed.every_pair)).into_iter();
-    entries.extend(partial.map(|mut entry| {
-        entry["allPods"] = json!(false);
-        entry
-    }));
+    entries.extend(partial.map(|entry| PortsJson { all_pods: Some(false), ..entry }));
     entries
 }
 
 /// The transports as JSON, one entry per range of ports; an entry without ports is a whole
 /// protocol.
-fn json(transports: &TransportSet) -> Vec<Value> {
+fn json(transports: &TransportSet) -> Vec<PortsJson> {
+    let whole = |protocol| PortsJson { protocol, port: None, end_port: None, all_pods: None };
     let mut entries = Vec::new();
     for protocol in Protocol::ALL {
         let name = protocol.name();
         if transports.has_all_ports(protocol) {
-            entries.push(json!({"protocol": name}));
+            entries.push(whole(name));
             continue;
         }
         entries.extend(transports.ports(protocol).map(|range| {
-            if range.start() == range.end() {
-                json!({"protocol": name, "port": range.start()})
-            } else {
-                json!({"protocol": name, "port": range.start(), "endPort": range.end()})
-            }
+            let (first, last) = (*range.start(), *range.end());
+            let end_port = if first == last { None } else { Some(last) };
+            PortsJson { port: Some(first), end_port, ..whole(name) }
         }));
     }
     if transports.has_other_protocols() {
-        entries.push(json!({"protocol": "Other"}));
+        entries.push(whole("Other"));
     }
     entries
 }

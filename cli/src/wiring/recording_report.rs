@@ -1,27 +1,32 @@
 //! Reports the outcomes of the flows of a recording, and the inputs that could not be used.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_flows::Summary;
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEndpoint, Peer};
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
+use serde::Serialize;
 
 use super::GetState;
-use crate::output::{self, escaped, report};
+use crate::output::{self, Sorted, escaped, report};
 
 /// The number of observations per outcome as JSON, as documented in `docs/reference/output.md`.
-pub(crate) fn funnel_json(funnel: &Funnel) -> serde_json::Value {
-    serde_json::json!({
-        "received": funnel.received,
-        "learned": funnel.learned,
-        "skipped": funnel.skipped,
-        "uncovered": funnel.uncovered,
-        "violations": funnel.violations,
-        "errors": funnel.errors,
-        "lost": funnel.lost,
-    })
+#[derive(Serialize)]
+pub(crate) struct FunnelJson<'a> {
+    received: u64,
+    learned: u64,
+    skipped: &'a BTreeMap<&'static str, u64>,
+    uncovered: u64,
+    violations: u64,
+    errors: u64,
+    lost: u64,
+}
+
+pub(crate) fn funnel_json(funnel: &Funnel) -> Sorted<FunnelJson<'_>> {
+    let Funnel { received, learned, ref skipped, uncovered, violations, errors, lost } = *funnel;
+    Sorted(FunnelJson { received, learned, skipped, uncovered, violations, errors, lost })
 }
 
 /// Reports the number of flows per outcome. Several flows may report one connection.

@@ -3,12 +3,12 @@
 use netenf_analysis::query::{Query, QueryAnswer, qualified_name};
 use netenf_analysis::test_case::{self, TestCase};
 use netenf_learn::Workload;
-use serde_json::{Value, json};
 
-use super::{Args, answer_text, as_json};
+use super::json::AnswerJson;
+use super::{Args, answer_text};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Table, print, report};
+use crate::output::{self, Items, Sorted, Table, print, report};
 
 pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &args.input.with_store(global)?;
@@ -30,9 +30,11 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         None => table(&cases).text(true),
         Some(_) => {
             let left_out = policies.ignored();
-            let items: Vec<Value> =
-                cases.iter().map(|(query, answer)| as_json(query, answer, &left_out)).collect();
-            output::json(&json!({ "items": items }))?
+            let items = cases
+                .iter()
+                .map(|(query, answer)| AnswerJson::new(query, answer, &left_out))
+                .collect();
+            output::json(&Sorted(Items { items }))?
         }
     })?;
     if cases.is_empty() {

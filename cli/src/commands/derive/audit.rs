@@ -4,16 +4,17 @@ use std::path::Path;
 
 use clap::ValueEnum;
 use netenf_analysis::reachability::AllowedTransports;
+use netenf_api::Direction;
 use netenf_derive::audit::{Audit, Undeclared, audit};
 use netenf_derive::{Derivation, Plugin};
 use netenf_loader::require_rendered;
 use netenf_objects::Diagnostic;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::explain;
+use super::explain::{self, EdgeJson, edge_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped_line, pluralize, print, report};
+use crate::output::{self, PortsJson, Sorted, escaped_line, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::report_diagnostics;
 use crate::wiring::derivation::{Inputs, lacks_objects, referenced_objects};
@@ -29,6 +30,29 @@ pub(super) enum FailOn {
     Any,
     /// Only declared connections that are blocked
     Blocked,
+}
+
+/// The output of `--against -o json`.
+#[derive(Serialize)]
+struct Report<'a> {
+    blocked: Vec<BlockedJson<'a>>,
+    undeclared: Vec<UndeclaredJson>,
+    unchecked: Vec<EdgeJson<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct BlockedJson<'a> {
+    #[serde(flatten)]
+    edge: EdgeJson<'a>,
+    denied_by: &'a [Direction],
+}
+
+#[derive(Serialize)]
+struct UndeclaredJson {
+    source: String,
+    destination: String,
+    ports: Vec<PortsJson>,
 }
 
 /// Compares with the policies of `cluster`, or else with those in `place`.
@@ -106,23 +130,20 @@ fn text(audit: &Audit<'_>) -> String {
     lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
-fn as_json(audit: &Audit<'_>) -> Value {
-    let blocked = audit.blocked.iter().map(|(edge, directions)| {
-        let mut value = explain::edge_json(edge);
-        value["deniedBy"] = json!(directions);
-        value
+fn as_json<'a>(audit: &'a Audit<'_>) -> Sorted<Report<'a>> {
+    let blocked = audit
+        .blocked
+        .iter()
+        .map(|(edge, denied_by)| BlockedJson { edge: edge_json(edge), denied_by });
+    let undeclared = audit.undeclared.iter().map(|item| UndeclaredJson {
+        source: item.source.to_string(),
+        destination: item.destination.to_string(),
+        ports: output::ports_json(&ports(item)),
     });
-    let undeclared = audit.undeclared.iter().map(|item| {
-        json!({
-            "source": item.source.to_string(),
-            "destination": item.destination.to_string(),
-            "ports": output::ports_json(&ports(item)),
-        })
-    });
-    json!({
-        "blocked": blocked.collect::<Value>(),
-        "undeclared": undeclared.collect::<Value>(),
-        "unchecked": audit.unchecked.iter().map(|edge| explain::edge_json(edge)).collect::<Value>(),
+    Sorted(Report {
+        blocked: blocked.collect(),
+        undeclared: undeclared.collect(),
+        unchecked: audit.unchecked.iter().map(|edge| edge_json(edge)).collect(),
     })
 }
 

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use netenf_api::UncoveredReason;
 use netenf_derive::backend::intent;
-use netenf_derive::{Derivation, Edge, Evidence, FindingKind, Policy, Uncovered};
-use serde_json::{Value, json};
+use netenf_derive::{Derivation, Edge, Evidence, Finding, FindingKind, Policy, Uncovered};
+use serde::Serialize;
 
 use crate::error::CommandError;
-use crate::output::{self, escaped_line};
+use crate::output::{self, Sorted, escaped_line};
 
 /// The most places that are printed for one connection.
 const MAX_PLACES: usize = 3;
@@ -44,36 +45,65 @@ pub(super) fn text(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> Stri
     lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
+/// The output of `--explain -o json`.
+#[derive(Serialize)]
+struct Report<'a> {
+    enforcer: &'a str,
+    edges: Vec<ExplainedEdge<'a>>,
+    gaps: Vec<ExplainedEdge<'a>>,
+    findings: &'a [Finding],
+    skipped: &'a BTreeMap<String, usize>,
+}
+
+#[derive(Serialize)]
+struct ExplainedEdge<'a> {
+    #[serde(flatten)]
+    edge: EdgeJson<'a>,
+    /// Why no rule allows it.
+    uncovered: Option<UncoveredReason>,
+}
+
+/// A declared connection.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct EdgeJson<'a> {
+    source: String,
+    destination: String,
+    port: Option<u16>,
+    end_port: Option<u16>,
+    protocol: Option<&'static str>,
+    hint: bool,
+    evidence: &'a [Evidence],
+}
+
 pub(super) fn json(
     derivation: &Derivation<'_>,
     policies: &[Policy<'_>],
 ) -> Result<String, CommandError> {
     let uncovered = uncovered(policies);
-    let with_reason = |edge| {
-        let mut value = edge_json(edge);
-        value["uncovered"] =
-            json!(uncovered.get(&std::ptr::from_ref(edge)).map(|item| item.reason));
-        value
+    let with_reason = |edge| ExplainedEdge {
+        edge: edge_json(edge),
+        uncovered: uncovered.get(&std::ptr::from_ref(edge)).map(|item| item.reason),
     };
-    output::json(&json!({
-        "enforcer": derivation.enforcer.name,
-        "edges": derivation.edges.iter().map(with_reason).collect::<Value>(),
-        "gaps": derivation.gaps.iter().map(with_reason).collect::<Value>(),
-        "findings": derivation.findings,
-        "skipped": derivation.skipped,
+    output::json(&Sorted(Report {
+        enforcer: derivation.enforcer.name,
+        edges: derivation.edges.iter().map(with_reason).collect(),
+        gaps: derivation.gaps.iter().map(with_reason).collect(),
+        findings: &derivation.findings,
+        skipped: &derivation.skipped,
     }))
 }
 
-pub(super) fn edge_json(edge: &Edge) -> Value {
-    json!({
-        "source": edge.source.to_string(),
-        "destination": edge.destination.to_string(),
-        "port": edge.port.map(|port| port.first),
-        "endPort": edge.port.and_then(netenf_derive::Port::end),
-        "protocol": edge.port.map(|port| port.protocol.name()),
-        "hint": edge.is_hint(),
-        "evidence": edge.evidence,
-    })
+pub(super) fn edge_json(edge: &Edge) -> EdgeJson<'_> {
+    EdgeJson {
+        source: edge.source.to_string(),
+        destination: edge.destination.to_string(),
+        port: edge.port.map(|port| port.first),
+        end_port: edge.port.and_then(netenf_derive::Port::end),
+        protocol: edge.port.map(|port| port.protocol.name()),
+        hint: edge.is_hint(),
+        evidence: &edge.evidence,
+    }
 }
 
 /// One place, indented under its connection.

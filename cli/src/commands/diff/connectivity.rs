@@ -7,15 +7,16 @@ use netenf_analysis::reachability;
 use netenf_analysis::reachability::{ReachabilityChange, ReachabilitySnapshot};
 use netenf_learn::Workload;
 use netenf_policy::Endpoint;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::format::markdown_table;
 use super::line::Change;
 use super::{Args, Format};
 use crate::args::GlobalArgs;
-use crate::commands::explain::{endpoint_json, endpoint_text};
+use crate::commands::explain::endpoint_text;
+use crate::commands::explain::json::EndpointJson;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, PortsJson, Sorted, escaped, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 
@@ -167,22 +168,40 @@ fn left_out<'a>(before: &'a LoadedPolicies, after: &'a LoadedPolicies) -> BTreeS
     before.ignored().into_iter().chain(after.ignored()).collect()
 }
 
+/// The output of `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Report<'a> {
+    items: Vec<ChangeJson>,
+    left_out: &'a BTreeSet<&'a str>,
+}
+
+/// A pair whose allowed ports differ.
+#[derive(Serialize)]
+pub(super) struct ChangeJson {
+    change: &'static str,
+    from: EndpointJson,
+    to: EndpointJson,
+    before: Vec<PortsJson>,
+    after: Vec<PortsJson>,
+}
+
 fn as_json(
     changes: &[ReachabilityChange],
     left_out: &BTreeSet<&str>,
 ) -> Result<String, CommandError> {
-    let items: Vec<Value> = changes.iter().map(change_json).collect();
-    output::json(&json!({ "items": items, "leftOut": left_out }))
+    let items = changes.iter().map(change_json).collect();
+    output::json(&Sorted(Report { items, left_out }))
 }
 
-pub(super) fn change_json(change: &ReachabilityChange) -> Value {
-    json!({
-        "change": kind_of(change).name(),
-        "from": endpoint_json(&change.source),
-        "to": endpoint_json(&change.destination),
-        "before": output::ports_json(&change.before),
-        "after": output::ports_json(&change.after),
-    })
+pub(super) fn change_json(change: &ReachabilityChange) -> ChangeJson {
+    ChangeJson {
+        change: kind_of(change).name(),
+        from: EndpointJson::new(&change.source),
+        to: EndpointJson::new(&change.destination),
+        before: output::ports_json(&change.before),
+        after: output::ports_json(&change.after),
+    }
 }
 
 /// A graph for Graphviz. Removed connections are dashed.

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use netenf_api::Direction;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_api::{Direction, Provenance};
 use netenf_store::Resource;
-use serde_json::json;
+use serde::Serialize;
 
-use super::line::{Change, Line, Rule};
+use super::line::{Change, Line, Rule, RuleJson};
 use super::pair::Pair;
 use crate::error::CommandError;
-use crate::output::{self, escaped, markdown_cell};
+use crate::output::{self, Items, Sorted, escaped, markdown_cell};
 
 pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
     let (mut text, mut shown) = (String::new(), BTreeSet::new());
@@ -76,35 +77,62 @@ pub(super) fn markdown_table(titles: &str, rows: impl Iterator<Item = Vec<String
     text
 }
 
+/// An item of `-o json`.
+#[derive(Serialize)]
+struct ObjectJson<'a> {
+    namespace: &'a str,
+    name: &'a str,
+    lines: Vec<LineJson<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct LineJson<'a> {
+    change: &'static str,
+    what: &'static str,
+    direction: Direction,
+    peer: &'a str,
+    port: &'a str,
+    rule: Option<RuleJson<'a>>,
+    id: Option<&'a str>,
+    connection: Option<&'a str>,
+    reason: Option<&'a str>,
+    count: Option<i64>,
+    last_seen: Option<&'a Time>,
+    provenance: Option<Provenance>,
+    declared_by: &'a [String],
+    notes: &'a [String],
+    next_step: Option<String>,
+}
+
 pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, CommandError> {
-    let line = |line: &Line| {
-        json!({
-            "change": line.change.name(),
-            "what": line.kind,
-            "direction": line.direction,
-            "peer": line.peer,
-            "port": line.port,
-            "rule": line.rule.as_ref().map(Rule::json),
-            "id": line.evidence.id,
-            "connection": line.evidence.connection,
-            "reason": line.evidence.reason,
-            "count": line.evidence.count,
-            "lastSeen": line.evidence.last_seen,
-            "provenance": line.evidence.provenance,
-            "declaredBy": line.evidence.declared_by,
-            "notes": line.evidence.notes,
-            "nextStep": line.evidence.next_step.as_ref().map(ToString::to_string),
-        })
-    };
-    let items: Vec<serde_json::Value> = compared
-        .iter()
-        .map(|(pair, lines)| {
-            let (namespace, name) = (&pair.key.namespace, &pair.key.name);
-            let lines: Vec<serde_json::Value> = lines.iter().map(line).collect();
-            json!({"namespace": namespace, "name": name, "lines": lines})
-        })
-        .collect();
-    output::json(&json!({"items": items}))
+    let items = compared.iter().map(|(pair, lines)| ObjectJson {
+        namespace: &pair.key.namespace,
+        name: &pair.key.name,
+        lines: lines.iter().map(line_json).collect(),
+    });
+    output::json(&Sorted(Items { items: items.collect() }))
+}
+
+fn line_json(line: &Line) -> LineJson<'_> {
+    let evidence = &line.evidence;
+    LineJson {
+        change: line.change.name(),
+        what: line.kind,
+        direction: line.direction,
+        peer: &line.peer,
+        port: &line.port,
+        rule: line.rule.as_ref().map(Rule::json),
+        id: evidence.id.as_deref(),
+        connection: evidence.connection.as_deref(),
+        reason: evidence.reason.as_deref(),
+        count: evidence.count,
+        last_seen: evidence.last_seen.as_ref(),
+        provenance: evidence.provenance,
+        declared_by: &evidence.declared_by,
+        notes: &evidence.notes,
+        next_step: evidence.next_step.as_ref().map(ToString::to_string),
+    }
 }
 
 /// A unified diff of the objects as YAML.

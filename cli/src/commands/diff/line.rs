@@ -1,11 +1,11 @@
 //! One line of a comparison: a rule or an item without a rule, with its evidence.
 
-use k8s_openapi::api::networking::v1::NetworkPolicyPort;
+use k8s_openapi::api::networking::v1::{NetworkPolicyPeer, NetworkPolicyPort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::{Direction, Provenance, RuleEvidence};
+use netenf_api::{Direction, ExtendedPeer, Provenance, RuleEvidence};
 use netenf_proposals::lifecycle::{AllowedPeer, MatchedEvidence};
 use netenf_proposals::text::Advice;
-use serde_json::json;
+use serde::Serialize;
 
 use crate::output::colored;
 use crate::{clock, output};
@@ -39,6 +39,22 @@ pub(super) enum Change {
 pub(super) struct Rule {
     pub(super) peer: AllowedPeer,
     pub(super) port: Option<NetworkPolicyPort>,
+}
+
+/// A [`Rule`] in `-o json`.
+#[derive(Serialize)]
+pub(super) struct RuleJson<'a> {
+    /// Null for everyone.
+    peer: Option<PeerJson<'a>>,
+    port: Option<&'a NetworkPolicyPort>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum PeerJson<'a> {
+    Native(&'a NetworkPolicyPeer),
+    Extended(ExtendedPeer),
+    Principal { principal: &'a str },
 }
 
 /// The recorded traffic behind a line.
@@ -102,16 +118,16 @@ impl Change {
 
 impl Rule {
     /// The peer and port as in the spec.
-    pub(super) fn json(&self) -> serde_json::Value {
+    pub(super) fn json(&self) -> RuleJson<'_> {
         let peer = match &self.peer {
-            AllowedPeer::Any => json!(null),
-            AllowedPeer::Peer(peer) => json!(peer),
+            AllowedPeer::Any => None,
+            AllowedPeer::Peer(peer) => Some(PeerJson::Native(peer)),
             AllowedPeer::Extended(target) => {
-                json!(netenf_proposals::backend::extended::render_peer(target))
+                Some(PeerJson::Extended(netenf_proposals::backend::extended::render_peer(target)))
             }
-            AllowedPeer::Principal(principal) => json!({"principal": principal}),
+            AllowedPeer::Principal(principal) => Some(PeerJson::Principal { principal }),
         };
-        json!({"peer": peer, "port": self.port})
+        RuleJson { peer, port: self.port.as_ref() }
     }
 }
 

@@ -7,20 +7,20 @@ use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::{denied_traffic, monitor};
-use netenf_api::{Mode, UncoveredPeer};
+use netenf_api::{Mode, UncoveredPeer, Violation};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 use netenf_store::{Resource, ResourceKind};
 use netenf_workflow::Level;
 use netenf_workflow::{StoreView as _, UserMessage};
-use serde_json::json;
+use serde::Serialize;
 
 use super::format::markdown_table;
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, print, report_advice};
+use crate::output::{self, Sorted, print, report_advice};
 use crate::wiring::session::Session;
 
 /// The denied connections.
@@ -28,6 +28,24 @@ struct TrafficReport<'a> {
     /// The number of all recorded connections.
     recorded: u64,
     denied: Vec<Denied<'a>>,
+}
+
+/// The output of `-o json`.
+#[derive(Serialize)]
+struct TrafficJson<'a> {
+    recorded: u64,
+    denied: u64,
+    uncovered: u64,
+    items: Vec<DeniedJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct DeniedJson<'a> {
+    #[serde(flatten)]
+    violation: Violation,
+    /// The ID of its uncovered item.
+    uncovered: Option<&'a str>,
+    accepted: bool,
 }
 
 /// A denied connection.
@@ -118,17 +136,18 @@ impl<'a> TrafficReport<'a> {
     }
 
     fn json(&self) -> Result<String, CommandError> {
-        let items = self.denied.iter().filter_map(|one| {
-            let mut value = json!(monitor::to_violation(&one.traffic, Mode::Protect)?);
-            value["uncovered"] = json!(one.item.map(|item| &item.id));
-            value["accepted"] = json!(one.accepted.is_some());
-            Some(value)
+        let items = self.denied.iter().filter_map(|denied| {
+            Some(DeniedJson {
+                violation: monitor::to_violation(&denied.traffic, Mode::Protect)?,
+                uncovered: denied.item.map(|item| item.id.as_str()),
+                accepted: denied.accepted.is_some(),
+            })
         });
-        output::json(&json!({
-            "recorded": self.recorded,
-            "denied": self.count(|_| true),
-            "uncovered": self.count(|item| item.is_some()),
-            "items": items.collect::<Vec<_>>(),
+        output::json(&Sorted(TrafficJson {
+            recorded: self.recorded,
+            denied: self.count(|_| true),
+            uncovered: self.count(|item| item.is_some()),
+            items: items.collect(),
         }))
     }
 

@@ -7,11 +7,12 @@ use netenf_analysis::query::qualified_name;
 use netenf_analysis::reachability::{Group, GroupLink, Link};
 use netenf_learn::Workload;
 use netenf_policy::Endpoint;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use super::{UNKNOWN, endpoint_json, endpoint_text};
+use super::json::LinkJson;
+use super::{UNKNOWN, endpoint_text};
 use crate::error::CommandError;
-use crate::output::{self, BufferedPrinter, Table, print, report};
+use crate::output::{self, BufferedPrinter, Sorted, Table, print, report};
 
 /// How many workloads or namespaces of a group are printed; JSON has all.
 const SHOWN: usize = 2;
@@ -54,23 +55,26 @@ pub(super) fn print_json(
 ) -> Result<(), CommandError> {
     let mut printer = BufferedPrinter::default();
     printer.add("{\n  \"items\": ")?;
-    add_list(&mut printer, links.iter().map(link_json))?;
+    add_list(&mut printer, links.iter().map(LinkJson::new))?;
     printer.add(",\n  \"leftOut\": ")?;
-    add_list(&mut printer, left_out.iter().map(|name| json!(name)))?;
+    add_list(&mut printer, left_out.iter())?;
     printer.add(",\n  \"unknown\": ")?;
-    add_list(&mut printer, unknown.iter().flat_map(GroupLink::pairs).map(|link| link_json(&link)))?;
+    add_list(
+        &mut printer,
+        unknown.iter().flat_map(GroupLink::pairs).map(|link| LinkJson::new(&link)),
+    )?;
     printer.add("\n}\n")?;
     printer.finish()
 }
 
 fn add_list(
     printer: &mut BufferedPrinter,
-    items: impl Iterator<Item = Value>,
+    items: impl Iterator<Item = impl Serialize>,
 ) -> Result<(), CommandError> {
     let mut is_empty = true;
     for item in items {
         printer.add(if std::mem::take(&mut is_empty) { "[" } else { "," })?;
-        for line in output::json(&item)?.trim_end().lines() {
+        for line in output::json(&Sorted(item))?.trim_end().lines() {
             printer.add("\n    ")?;
             printer.add(line)?;
         }
@@ -111,13 +115,4 @@ fn group_text(group: &Group, all: &Namespaces<'_>) -> String {
         text.push(format!("+{hidden}"));
     }
     text.join(",")
-}
-
-fn link_json(link: &Link) -> Value {
-    json!({
-        "from": endpoint_json(&link.source),
-        "to": endpoint_json(&link.destination),
-        "ports": output::ports_json(&link.allowed),
-        "allPods": !link.allowed.is_partial(),
-    })
 }

@@ -2,10 +2,10 @@
 
 use netenf_analysis::reachability::{ApplyingPolicies, ApplyingPolicy, Isolation};
 use netenf_api::Mode;
-use netenf_policy::{Action, DecisionReason, Direction, Policy, Rule, RuleId};
-use serde_json::{Value, json};
+use netenf_policy::{Action, Direction, Policy, Rule, RuleId};
+use serde::Serialize;
 
-use crate::commands::check;
+use crate::commands::check::json::{PolicyJson, RuleJson};
 use crate::output::{self, Table};
 
 /// The policies of the network layer for a workload in one direction.
@@ -19,6 +19,51 @@ pub(super) struct DirectionRules {
 pub(super) struct MeshRules {
     pub(super) applying: ApplyingPolicy,
     pub(super) mode: Mode,
+}
+
+/// [`DirectionRules`] as JSON.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct RulesJson {
+    isolated_by: Vec<PolicyJson>,
+    default: &'static str,
+    rules: Vec<NetworkRuleJson>,
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct NetworkRuleJson {
+    #[serde(flatten)]
+    place: RuleJson,
+    action: String,
+    peers: Vec<String>,
+    ports: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    restriction: Option<String>,
+    all_pods: bool,
+    asked: bool,
+}
+
+/// [`MeshRules`] as JSON.
+#[derive(Serialize)]
+pub(super) struct MeshPolicyJson {
+    policy: String,
+    mode: Mode,
+    rules: Vec<MeshRuleJson>,
+}
+
+#[derive(Serialize)]
+struct MeshRuleJson {
+    peers: Vec<String>,
+    ports: Vec<String>,
+    #[serde(flatten)]
+    details: Option<MeshDetailsJson>,
+}
+
+#[derive(Serialize)]
+struct MeshDetailsJson {
+    action: String,
+    restriction: Option<String>,
 }
 
 impl DirectionRules {
@@ -54,39 +99,30 @@ impl DirectionRules {
     }
 
     /// Policies in monitor mode, with what they would do if they protected; null without any.
-    pub(super) fn monitoring_json(&self) -> Value {
+    pub(super) fn monitoring_json(&self) -> Option<RulesJson> {
         match self.applying.isolation {
-            Isolation::HostNetwork | Isolation::NoPod => Value::Null,
-            Isolation::SomePods | Isolation::AllPods => self.json(),
+            Isolation::HostNetwork | Isolation::NoPod => None,
+            Isolation::SomePods | Isolation::AllPods => Some(self.json()),
         }
     }
 
-    pub(super) fn json(&self) -> Value {
-        let rules = self.rules().map(|(applying, id, rule)| {
-            let mut value = check::reason_json(&DecisionReason::Rule(id));
-            if let Some(fields) = value.as_object_mut() {
-                fields.remove("reason");
-            }
-            value["action"] = json!(format!("{:?}", rule.action));
-            value["peers"] = json!(output::peers(rule));
-            value["ports"] = json!(output::ports(rule));
-            if let Some(restriction) = output::restriction(rule) {
-                value["restriction"] = json!(restriction);
-            }
-            value["allPods"] = json!(applying.selects_all);
-            value["asked"] = json!(applying.is_evaluated);
-            value
+    pub(super) fn json(&self) -> RulesJson {
+        let rules = self.rules().map(|(applying, id, rule)| NetworkRuleJson {
+            place: RuleJson::new(&id),
+            action: format!("{:?}", rule.action),
+            peers: output::peers(rule),
+            ports: output::ports(rule),
+            restriction: output::restriction(rule),
+            all_pods: applying.selects_all,
+            asked: applying.is_evaluated,
         });
         let default = match self.applying.isolation {
             Isolation::HostNetwork | Isolation::NoPod => "allow",
             Isolation::SomePods => "partly",
             Isolation::AllPods => "deny",
         };
-        json!({
-            "isolatedBy": self.applying.isolating().map(check::object_json).collect::<Vec<_>>(),
-            "default": default,
-            "rules": rules.collect::<Vec<_>>(),
-        })
+        let isolated_by = self.applying.isolating().map(PolicyJson::new).collect();
+        RulesJson { isolated_by, default, rules: rules.collect() }
     }
 
     fn rules(&self) -> impl Iterator<Item = Line<'_>> {
@@ -119,17 +155,17 @@ impl MeshRules {
         )
     }
 
-    pub(super) fn json(&self) -> Value {
-        let rules = self.rules().map(|(.., rule)| {
-            let mut value = json!({"peers": output::peers(rule), "ports": output::ports(rule)});
-            if rule.details.is_some() {
-                value["action"] = json!(format!("{:?}", rule.action));
-                value["restriction"] = json!(output::restriction(rule));
-            }
-            value
+    pub(super) fn json(&self) -> MeshPolicyJson {
+        let rules = self.rules().map(|(.., rule)| MeshRuleJson {
+            peers: output::peers(rule),
+            ports: output::ports(rule),
+            details: rule.details.as_ref().map(|_| MeshDetailsJson {
+                action: format!("{:?}", rule.action),
+                restriction: output::restriction(rule),
+            }),
         });
         let policy = self.applying.policy.object.to_string();
-        json!({"policy": policy, "mode": self.mode, "rules": rules.collect::<Vec<_>>()})
+        MeshPolicyJson { policy, mode: self.mode, rules: rules.collect() }
     }
 
     fn rules(&self) -> impl Iterator<Item = Line<'_>> {

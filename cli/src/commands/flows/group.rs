@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, HashSet};
 use std::net::IpAddr;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::endpoint::resolve_peer;
 use netenf_api::PeerRef;
 use netenf_learn::classify::SkipReason;
@@ -10,10 +11,11 @@ use netenf_learn::proposal::Denial;
 use netenf_learn::{Observation, Timestamp, Traffic, TrafficState};
 use netenf_objects::Index;
 use netenf_proposals::render;
+use serde::Serialize;
 
 use super::filter;
 use crate::error::CommandError;
-use crate::output::{self, Table};
+use crate::output::{self, Sorted, Table};
 
 /// What the flows of a group have in common. Groups of denials are listed first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,6 +43,21 @@ const MAX_CONNECTIONS: usize = 1 << 20;
 
 /// The addresses and ports of both endpoints, and the reason for skipping.
 type Connection = (Option<IpAddr>, Option<IpAddr>, Option<u16>, Option<u16>, &'static str);
+
+/// A line of `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct GroupJson<'a> {
+    source: &'a PeerRef,
+    destination: &'a PeerRef,
+    protocol: Option<&'a str>,
+    port: Option<u16>,
+    verdict: &'a str,
+    count: u64,
+    first_seen: Option<Time>,
+    last_seen: Option<Time>,
+    denied_by: Option<&'a str>,
+}
 
 /// The groups of a recording.
 #[derive(Default)]
@@ -138,18 +155,18 @@ impl Groups {
     pub(super) fn json(&self) -> Result<String, CommandError> {
         let mut text = String::new();
         for (key, totals) in &self.groups {
-            let record = serde_json::json!({
-                "source": key.source,
-                "destination": key.destination,
-                "protocol": (!key.protocol.is_empty()).then_some(&key.protocol),
-                "port": key.port,
-                "verdict": key.verdict,
-                "count": totals.count,
-                "firstSeen": totals.first.and_then(netenf_objects::time::api_time),
-                "lastSeen": totals.last.and_then(netenf_objects::time::api_time),
-                "deniedBy": key.by,
-            });
-            text.push_str(&output::json_line(&record)?);
+            let record = GroupJson {
+                source: &key.source,
+                destination: &key.destination,
+                protocol: if key.protocol.is_empty() { None } else { Some(&key.protocol) },
+                port: key.port,
+                verdict: &key.verdict,
+                count: totals.count,
+                first_seen: totals.first.and_then(netenf_objects::time::api_time),
+                last_seen: totals.last.and_then(netenf_objects::time::api_time),
+                denied_by: key.by.as_deref(),
+            };
+            text.push_str(&output::json_line(&Sorted(record))?);
         }
         Ok(text)
     }

@@ -6,7 +6,6 @@ use netenf_proposals::advice;
 use netenf_proposals::text::{Command, Subcommand, format_duration};
 use netenf_workflow::{Level, NamespacePlan, PromoteRequest, UnnamedServers};
 use serde::Serialize;
-use serde_json::Value;
 
 use super::{Args, preflight_table};
 use crate::args::GlobalArgs;
@@ -23,7 +22,7 @@ const TRIAL: i64 = 600;
 /// The output of `-o json`.
 #[derive(Serialize)]
 struct Report<'a> {
-    items: Vec<Value>,
+    items: Vec<output::Sorted<preflight_table::PreflightJson<'a>>>,
     connections: Vec<ConnectionJson<'a>>,
 }
 

@@ -4,10 +4,28 @@ use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_api::Mode;
 use netenf_store::ResourceKey;
 use netenf_workflow::Plan;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::error::CommandError;
-use crate::output::{self, JsonFormat, colored, escaped, print, wrapped};
+use crate::output::{self, Items, JsonFormat, Sorted, colored, escaped, print, wrapped};
+
+/// The checks of one policy in `-o json`.
+#[derive(Serialize)]
+pub(super) struct PreflightJson<'a> {
+    namespace: &'a str,
+    name: &'a str,
+    mode: Mode,
+    preflight: Vec<CheckJson<'a>>,
+}
+
+#[derive(Serialize)]
+struct CheckJson<'a> {
+    item: &'static str,
+    result: &'static str,
+    message: &'a str,
+    hint: Option<String>,
+    details: &'a [String],
+}
 
 /// Prints the checks of all policies, as a table or as JSON.
 pub(super) fn print_preflight(
@@ -16,7 +34,7 @@ pub(super) fn print_preflight(
     format: Option<JsonFormat>,
 ) -> Result<(), CommandError> {
     if format == Some(JsonFormat::Json) {
-        return print(&output::json(&json!({ "items": items_json(plan, mode) }))?);
+        return print(&output::json(&Items { items: items_json(plan, mode) })?);
     }
     let names = || plan.checks.iter().map(|(key, _)| escaped(&key.name));
     let all = plan.checks.iter().flat_map(|(_, checks)| checks);
@@ -36,26 +54,24 @@ pub(super) fn print_preflight(
 }
 
 /// The checks of each policy.
-pub(super) fn items_json(plan: &Plan, mode: Mode) -> Vec<Value> {
-    plan.checks.iter().map(|(key, checks)| object_json(key, checks, mode)).collect()
+pub(super) fn items_json(plan: &Plan, mode: Mode) -> Vec<Sorted<PreflightJson<'_>>> {
+    plan.checks.iter().map(|(key, checks)| Sorted(object_json(key, checks, mode))).collect()
 }
 
-fn object_json(key: &ResourceKey, checks: &[Check], mode: Mode) -> Value {
-    let item_json = |item: &Check| {
-        json!({
-            "item": item.name.as_str(),
-            "result": result_name(item.result),
-            "message": item.message,
-            "hint": item.hint.as_ref().map(|hint| hint.text(output::place())),
-            "details": item.details,
-        })
-    };
-    json!({
-        "namespace": key.namespace,
-        "name": key.name,
-        "mode": mode,
-        "preflight": checks.iter().map(item_json).collect::<Vec<_>>(),
-    })
+fn object_json<'a>(key: &'a ResourceKey, checks: &'a [Check], mode: Mode) -> PreflightJson<'a> {
+    let preflight = checks.iter().map(|check| CheckJson {
+        item: check.name.as_str(),
+        result: result_name(check.result),
+        message: &check.message,
+        hint: check.hint.as_ref().map(|hint| hint.text(output::place())),
+        details: &check.details,
+    });
+    PreflightJson {
+        namespace: &key.namespace,
+        name: &key.name,
+        mode,
+        preflight: preflight.collect(),
+    }
 }
 
 fn result_name(result: CheckResult) -> &'static str {

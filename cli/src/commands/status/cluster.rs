@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use netenf_api::{GROUP, Gap};
 use netenf_client::{ClientError, Connection, version_skew};
 use netenf_store::Resource;
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::{Args, SHOWN, objects, report_problems, suspensions, unexpected_denials};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, escaped, print};
-use crate::wiring::agent_status::AgentStatus;
+use crate::output::{self, JsonFormat, Sorted, escaped, print};
+use crate::wiring::agent_status::{AgentStatus, Flows};
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::session::Session;
 
@@ -25,6 +25,29 @@ struct Status<'a> {
     session: Option<Session>,
 }
 
+/// The output of `-o json` for a cluster.
+#[derive(Serialize)]
+struct StatusJson<'a> {
+    #[serde(flatten)]
+    flows: Option<&'a Flows>,
+    agent: AgentJson<'a>,
+    platform: Option<&'a str>,
+    context: &'a str,
+    user: Option<String>,
+    rights: BTreeMap<&'static str, bool>,
+    window: LearningWindow,
+    gaps: Vec<&'a Gap>,
+    problems: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct AgentJson<'a> {
+    namespace: Option<&'a str>,
+    pod: Option<&'a str>,
+    version: Option<&'a str>,
+    enforcer: Option<&'a str>,
+}
+
 pub(super) fn run(
     global: &GlobalArgs,
     cluster: &Connection,
@@ -36,7 +59,7 @@ pub(super) fn run(
     let session = rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
     let status = Status { cluster, namespace, agent, rights, session };
     print(&match args.output {
-        Some(JsonFormat::Json) => output::json(&status.json())?,
+        Some(JsonFormat::Json) => output::json(&Sorted(status.json()))?,
         None => status.text(),
     })?;
     status.agent.report_missing();
@@ -134,23 +157,24 @@ impl Status<'_> {
         self.agent.answer.as_ref().ok().map(|it| it.platform.as_str()).filter(|it| !it.is_empty())
     }
 
-    fn json(&self) -> Value {
-        let mut value = json!(self.agent.flows);
+    fn json(&self) -> StatusJson<'_> {
         let leader = self.agent.leader.as_ref().ok();
-        value["agent"] = json!({
-            "namespace": leader.map(|leader| &leader.namespace),
-            "pod": leader.map(|leader| &leader.pod),
-            "version": self.agent.version(),
-            "enforcer": self.enforcer(),
-        });
-        value["platform"] = json!(self.platform());
-        value["context"] = json!(self.cluster.context());
-        value["user"] = json!(self.cluster.user());
-        value["rights"] = self.rights.iter().copied().collect();
-        value["window"] = json!(self.window());
-        value["gaps"] = json!(self.gaps());
-        value["problems"] = json!(self.problems());
-        value
+        StatusJson {
+            flows: self.agent.flows.as_ref(),
+            agent: AgentJson {
+                namespace: leader.map(|leader| leader.namespace.as_str()),
+                pod: leader.map(|leader| leader.pod.as_str()),
+                version: self.agent.version(),
+                enforcer: self.enforcer(),
+            },
+            platform: self.platform(),
+            context: self.cluster.context(),
+            user: self.cluster.user(),
+            rights: self.rights.iter().copied().collect(),
+            window: self.window(),
+            gaps: self.gaps(),
+            problems: self.problems(),
+        }
     }
 
     fn text(&self) -> String {

@@ -5,7 +5,7 @@ use netenf_api::{GROUP, Violation};
 use netenf_store::Stored;
 
 use super::agent_drops::AgentDrops;
-use super::{Args, Format, as_json};
+use super::{Args, Format, json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
@@ -57,8 +57,8 @@ impl Args {
         (entries, drops): (&[ListedViolation<'_>], &[Violation]),
         widths: &mut Vec<usize>,
     ) -> Result<(), CommandError> {
-        let list = as_json(entries, drops);
-        let items = list["items"].as_array().into_iter().flatten();
+        let list = json::list(entries, drops);
+        let items = list.items.iter();
         print(&match self.output {
             Format::Table | Format::Wide => {
                 Ok(self.table(global, entries, drops).next_rows(!self.no_headers, widths))

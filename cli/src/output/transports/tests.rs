@@ -1,4 +1,5 @@
 use rstest::rstest;
+use serde_json::{Value, json};
 
 use super::*;
 
@@ -35,7 +36,7 @@ fn marks_ports_that_only_some_pods_may_use(
     #[case] json: Value,
 ) {
     let allowed = AllowedTransports { any_pair: some, every_pair: all };
-    assert_eq!((ports_text(&allowed).as_str(), Value::from(ports_json(&allowed))), (text, json));
+    assert_eq!((ports_text(&allowed).as_str(), json!(ports_json(&allowed))), (text, json));
 }
 
 #[test]

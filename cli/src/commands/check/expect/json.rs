@@ -4,11 +4,11 @@ use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::expectation::{Counterexample, Expected};
 use netenf_policy::Protocol;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::{Checked, count_failed};
-use crate::commands::check::{decision_json, json_verdict, verdict_name};
-use crate::output::ports_json;
+use crate::commands::check::json::{DecisionJson, json_verdict};
+use crate::commands::check::verdict_name;
+use crate::output::{PortsJson, Sorted, ports_json};
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -43,11 +43,11 @@ struct Item<'a> {
 struct Example<'a> {
     from: String,
     to: String,
-    ports: Vec<Value>,
+    ports: Sorted<Vec<PortsJson>>,
     verdict: &'static str,
     doubt: Option<&'a str>,
-    egress: Option<Value>,
-    ingress: Option<Value>,
+    egress: Option<Sorted<DecisionJson>>,
+    ingress: Option<Sorted<DecisionJson>>,
 }
 
 impl<'a> Report<'a> {
@@ -100,11 +100,11 @@ impl<'a> Example<'a> {
         Self {
             from: endpoint_name(&example.client),
             to: endpoint_name(&example.server),
-            ports: ports_json(&example.ports.clone().into()),
+            ports: Sorted(ports_json(&example.ports.clone().into())),
             verdict: json_verdict(example.verdict),
             doubt: example.doubt.as_deref(),
-            egress: explanation.map(|both| decision_json(&both.egress)),
-            ingress: explanation.map(|both| decision_json(&both.ingress)),
+            egress: explanation.map(|both| Sorted(DecisionJson::new(&both.egress))),
+            ingress: explanation.map(|both| Sorted(DecisionJson::new(&both.ingress))),
         }
     }
 }

@@ -40,7 +40,7 @@ fn proposal(rules: &[SpecRule]) -> Resource {
 
 /// The namespace, label and port in the JSON form of a line.
 fn parsed(line: &Line) -> (String, String, i64) {
-    let rule = line.rule.as_ref().unwrap().json();
+    let rule = serde_json::to_value(line.rule.as_ref().unwrap().json()).unwrap();
     let text = |value: &serde_json::Value| value.as_str().unwrap().to_owned();
     let namespaces = &rule["peer"]["namespaceSelector"]["matchLabels"];
     (

@@ -1,14 +1,15 @@
 //! The effect of a draft as text, Markdown and JSON.
 
+use netenf_api::PeerRef;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer};
 use netenf_overview::draft::Effect;
 use netenf_overview::what_if::{Declared, Denial};
 use netenf_proposals::render;
-use serde_json::{Value, json};
+use serde::Serialize;
 
-use crate::commands::diff::connectivity;
+use crate::commands::diff::connectivity::{self, ChangeJson};
 use crate::error::CommandError;
-use crate::output::{self, Table};
+use crate::output::{self, Sorted, Table};
 
 /// The effect of a draft, for output.
 pub(super) struct Report {
@@ -16,6 +17,36 @@ pub(super) struct Report {
     /// Why the effect may be incomplete. Markdown and JSON have them, since these are passed on
     /// without standard error.
     pub(super) warnings: Vec<String>,
+}
+
+/// The output of `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct EffectJson<'a> {
+    recorded: u64,
+    denied: Vec<DenialJson<'a>>,
+    declared: Vec<DenialJson<'a>>,
+    allowed: Vec<ChangeJson>,
+    http_policies: Vec<String>,
+    left_out: &'a [&'a str],
+    warnings: &'a [String],
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct DenialJson<'a> {
+    source: PeerRef,
+    dest: PeerRef,
+    protocol: &'static str,
+    dst_port: u16,
+    verdict: &'static str,
+    reason: &'a str,
+    /// Set for a recorded connection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    count: Option<u64>,
+    /// Set for a declared one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    declared_by: Option<&'a str>,
 }
 
 /// Denied connections, and the line that counts them.
@@ -69,32 +100,23 @@ impl Report {
     }
 
     pub(super) fn json(&self, left_out: &[&str]) -> Result<String, CommandError> {
-        let item = |edge: &ObservedEdge, dest: &Peer, denial: &Denial, (key, value): (&str, _)| {
-            let mut item = json!({
-                "source": render::peer(&edge.source.peer),
-                "dest": render::peer(dest),
-                "protocol": edge.protocol.name(),
-                "dstPort": edge.port,
-                "verdict": if denial.is_certain { "deny" } else { "unknown" },
-                "reason": denial.reason,
+        let denied = self.effect.denied.iter().map(|(edge, denial)| DenialJson {
+            count: Some(edge.count),
+            ..denial_json(edge, &edge.destination.peer, denial)
+        });
+        let declared =
+            self.effect.declared.iter().map(|(Declared { edge, place, .. }, denial)| DenialJson {
+                declared_by: Some(place),
+                ..denial_json(edge, &declared_peer(&edge.destination), denial)
             });
-            item[key] = value;
-            item
-        };
-        let denied = self.effect.denied.iter().map(|(edge, denial)| {
-            item(edge, &edge.destination.peer, denial, ("count", json!(edge.count)))
-        });
-        let declared = self.effect.declared.iter().map(|(Declared { edge, place, .. }, denial)| {
-            item(edge, &declared_peer(&edge.destination), denial, ("declaredBy", json!(place)))
-        });
-        output::json(&json!({
-            "recorded": self.effect.recorded,
-            "denied": denied.collect::<Vec<Value>>(),
-            "declared": declared.collect::<Vec<Value>>(),
-            "allowed": self.effect.allowed.iter().map(connectivity::change_json).collect::<Vec<Value>>(),
-            "httpPolicies": self.effect.http_policies.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            "leftOut": left_out,
-            "warnings": self.warnings,
+        output::json(&Sorted(EffectJson {
+            recorded: self.effect.recorded,
+            denied: denied.collect(),
+            declared: declared.collect(),
+            allowed: self.effect.allowed.iter().map(connectivity::change_json).collect(),
+            http_policies: self.effect.http_policies.iter().map(ToString::to_string).collect(),
+            left_out,
+            warnings: &self.warnings,
         }))
     }
 
@@ -152,6 +174,19 @@ fn row(edge: &ObservedEdge, server: &Peer, evidence: String, denial: &Denial) ->
     let doubt = if denial.is_certain { "" } else { "unknown: " };
     let port = format!("{}/{}", edge.port, edge.protocol.name());
     vec![from, to, port, evidence, format!("{doubt}{}", denial.reason)]
+}
+
+fn denial_json<'a>(edge: &ObservedEdge, dest: &Peer, denial: &'a Denial) -> DenialJson<'a> {
+    DenialJson {
+        source: render::peer(&edge.source.peer),
+        dest: render::peer(dest),
+        protocol: edge.protocol.name(),
+        dst_port: edge.port,
+        verdict: if denial.is_certain { "deny" } else { "unknown" },
+        reason: &denial.reason,
+        count: None,
+        declared_by: None,
+    }
 }
 
 /// The server of a declared connection, without the address that stands in for that of its name.
