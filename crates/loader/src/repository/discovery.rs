@@ -38,7 +38,7 @@ struct Candidate {
 
 pub(super) fn discover(
     tree: &Tree<'_>,
-    (may_render, fetcher): (bool, Option<&Fetcher>),
+    (may_render, fetcher): (bool, Option<&Fetcher<'_>>),
     namespace: &str,
 ) -> Result<Found, LoadError> {
     let (mut candidates, mut used) = kustomizations(tree);

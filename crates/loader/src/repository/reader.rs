@@ -25,7 +25,7 @@ pub(super) struct Reader<'a> {
     pub(super) tree: &'a Tree<'a>,
     pub(super) may_render: bool,
     /// Set if remote charts may be downloaded.
-    pub(super) fetcher: Option<&'a Fetcher>,
+    pub(super) fetcher: Option<&'a Fetcher<'a>>,
     /// The namespace where nothing names one.
     pub(super) namespace: &'a str,
     /// Whether there may be alternatives. Otherwise most files need no parsing here.

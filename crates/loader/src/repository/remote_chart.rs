@@ -1,7 +1,7 @@
 //! Downloads the charts that Flux and Argo CD install from repositories of charts, and keeps them in
 //! the user's cache. Only a pinned version is fetched, so the cache never gets stale.
 
-use std::cell::RefCell;
+use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeMap;
 use std::env;
 use std::path::{Path, PathBuf};
@@ -35,10 +35,14 @@ enum Source {
     },
 }
 
+/// The sources of Flux by kind and name, each with its file.
+type FluxSources = BTreeMap<(String, String), Vec<(PathBuf, Value)>>;
+
 /// Finds and downloads charts.
-pub(super) struct Fetcher {
-    /// The sources of Flux by kind and name, each with its file.
-    sources: BTreeMap<(String, String), Vec<(PathBuf, Value)>>,
+pub(super) struct Fetcher<'a> {
+    tree: &'a Tree<'a>,
+    /// Finding them reads every file, so it waits until a release names one.
+    sources: OnceCell<FluxSources>,
     /// Why a chart could not be downloaded, so that it is tried once.
     failures: RefCell<BTreeMap<PathBuf, String>>,
 }
@@ -74,17 +78,9 @@ impl RemoteChart {
     }
 }
 
-impl Fetcher {
-    pub(super) fn new(tree: &Tree<'_>) -> Self {
-        let mut sources = BTreeMap::<_, Vec<_>>::new();
-        for file in &tree.files {
-            let content = tree.text(file).ok().filter(|content| content.contains(SOURCE_GROUP));
-            for object in documents(&content.unwrap_or_default()) {
-                let key = (text(&object["kind"]), text(&object["metadata"]["name"]));
-                sources.entry(key).or_default().push((tree.shown(file), object));
-            }
-        }
-        Self { sources, failures: RefCell::default() }
+impl<'a> Fetcher<'a> {
+    pub(super) fn new(tree: &'a Tree<'a>) -> Self {
+        Self { tree, sources: OnceCell::new(), failures: RefCell::default() }
     }
 
     /// The archive of a chart that a release in `file` names.
@@ -118,7 +114,8 @@ impl Fetcher {
             Source::Url(url) => return Ok((url.clone(), chart.version.clone())),
             Source::Flux { kind, namespace, name } => (kind, namespace, name),
         };
-        let named = self.sources.get(&(kind.clone(), name.clone())).into_iter().flatten();
+        let sources = self.sources.get_or_init(|| flux_sources(self.tree));
+        let named = sources.get(&(kind.clone(), name.clone())).into_iter().flatten();
         // A kustomization may set the namespace, and then the source is usually beside its release.
         let rank = |(own, object): &&(PathBuf, Value)| {
             (object["metadata"]["namespace"] == **namespace, own.parent() == file.parent())
@@ -138,6 +135,18 @@ impl Fetcher {
         }
         Ok(first)
     }
+}
+
+fn flux_sources(tree: &Tree<'_>) -> FluxSources {
+    let mut sources = FluxSources::new();
+    for file in &tree.files {
+        let content = tree.text(file).ok().filter(|content| content.contains(SOURCE_GROUP));
+        for object in documents(&content.unwrap_or_default()) {
+            let key = (text(&object["kind"]), text(&object["metadata"]["name"]));
+            sources.entry(key).or_default().push((tree.shown(file), object));
+        }
+    }
+    sources
 }
 
 fn download([url, name, version]: [&str; 3], archive: &Path) -> Result<(), String> {
