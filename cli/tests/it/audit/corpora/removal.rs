@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
-use rstest::rstest;
 use serde_json::{Value, json};
 
+use super::PROJECTS;
 use crate::audit::changes::changes;
 use crate::audit::{audit, findings};
 use crate::environment::Environment;
@@ -22,8 +22,8 @@ struct Project {
 }
 
 impl Project {
-    fn read(name: &str) -> Option<Self> {
-        let folder = netenf_testkit::shared()?.join("corpora/manifests").join(name);
+    fn read(name: &str) -> Self {
+        let folder = netenf_testkit::shared().unwrap().join("corpora/manifests").join(name);
         let files =
             ["input", "truth"].into_iter().flat_map(|part| folder.join(part).read_dir().unwrap());
         let texts = files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());
@@ -44,7 +44,7 @@ impl Project {
         project.write("others.json", &project.others);
         project.write("workloads.json", &project.workloads);
         project.write("policies.json", &project.policies);
-        Some(project)
+        project
     }
 
     fn write(&self, file: &str, objects: &[Value]) {
@@ -61,6 +61,21 @@ impl Project {
         let grave = findings(&report).into_iter().filter(|finding| !finding.starts_with("low"));
         grave.map(|finding| finding.split_once(' ').unwrap().1.to_owned()).collect()
     }
+}
+
+/// Runs `test` for all projects at once. A failure names its project, as the name of the thread.
+fn for_each_project(test: fn(&str)) {
+    if netenf_testkit::shared().is_none() {
+        return;
+    }
+    std::thread::scope(|scope| {
+        for name in PROJECTS {
+            std::thread::Builder::new()
+                .name(name.to_owned())
+                .spawn_scoped(scope, move || test(name))
+                .unwrap();
+        }
+    });
 }
 
 fn template(object: &Value) -> &Value {
@@ -80,24 +95,14 @@ fn applications(workloads: &[Value]) -> BTreeSet<BTreeSet<usize>> {
     groups.into_values().collect()
 }
 
-#[rstest]
+#[test]
 #[ignore = "takes minutes, and needs ../shared; run `make test-audit`"]
-fn without_an_application_nothing_grave_is_new(
-    #[values(
-        "acs-security-demos",
-        "argo-cd",
-        "argo-cd-ha",
-        "flux",
-        "kube-prometheus",
-        "kubeflow",
-        "longhorn",
-        "online-boutique",
-        "rook",
-        "sock-shop"
-    )]
-    name: &str,
-) {
-    let Some(project) = Project::read(name) else { return };
+fn without_an_application_nothing_grave_is_new() {
+    for_each_project(remove_applications);
+}
+
+fn remove_applications(name: &str) {
+    let project = Project::read(name);
     let known = project.grave_findings("workloads.json");
     let all = applications(&project.workloads);
     assert!(!all.is_empty());
@@ -127,24 +132,14 @@ fn without_an_application_nothing_grave_is_new(
 }
 
 /// A rule is needed if fewer pairs of workloads, or of workloads and addresses, can connect without it.
-#[rstest]
+#[test]
 #[ignore = "takes minutes, and needs ../shared; run `make test-audit`"]
-fn a_needed_rule_that_is_removed_is_named(
-    #[values(
-        "acs-security-demos",
-        "argo-cd",
-        "argo-cd-ha",
-        "flux",
-        "kube-prometheus",
-        "kubeflow",
-        "longhorn",
-        "online-boutique",
-        "rook",
-        "sock-shop"
-    )]
-    name: &str,
-) {
-    let Some(project) = Project::read(name) else { return };
+fn a_needed_rule_that_is_removed_is_named() {
+    for_each_project(remove_rules);
+}
+
+fn remove_rules(name: &str) {
+    let project = Project::read(name);
     let (environment, mut count) = (&project.environment, 0);
     let namespaces: Vec<_> =
         project.others.iter().filter(|object| object["kind"] == "Namespace").cloned().collect();
