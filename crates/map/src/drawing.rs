@@ -17,6 +17,9 @@ pub(crate) const MAX_LINES: usize = 120;
 /// With more of these lines, they have no ports on them.
 pub(crate) const MAX_LABELS: usize = 12;
 
+/// With more lines of any kind, the map is crowded. The page shows the ports of what is selected.
+pub(crate) const MAX_UNCROWDED_LINES: usize = 24;
+
 const SHIELD: &str = "M0-6.5 5.5-4.5V0C5.5 3.5 2.8 5.5 0 6.5-2.8 5.5-5.5 3.5-5.5 0V-4.5Z";
 
 /// The icons of postures and the arrows of edges. Each differs from the others by its shape.
@@ -84,7 +87,7 @@ pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> Stri
 
 /// The edges that are drawn at first, and whether some are left out.
 pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
-    let mut routed = String::new();
+    let mut routed = Vec::new();
     let is_folded =
         |node: usize| layout.places[node].is_some_and(|(group, _)| layout.groups[group].is_folded);
     let mut curves: BTreeMap<(Rect, Rect), (EdgeState, Vec<usize>)> = BTreeMap::new();
@@ -98,7 +101,7 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
         if let Some(route) = layout.routes.get(&number).filter(|_| !is_folded(edge.from)) {
             let group = layout.places[edge.from].filter(|_| layout.has_columns);
             let origin = group.map(|(group, _)| layout.groups[group].frame).unwrap_or_default();
-            routed.push_str(&line(edge.state, route, &edge_label(edge), (origin.x, origin.y)));
+            routed.push((edge, route, (origin.x, origin.y)));
         } else if ends.0 != ends.1 || !is_folded(edge.from) {
             let (state, edges) = curves.entry(ends).or_insert((edge.state, Vec::new()));
             *state = edge.state.max(*state);
@@ -112,19 +115,25 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
     if curves.len() > MAX_LINES {
         curves.clear();
     }
+    let is_crowded = routed.len() + curves.len() > MAX_UNCROWDED_LINES;
+    let mut text = String::new();
+    for (edge, route, origin) in routed {
+        let label = if is_crowded { sign(edge.state).trim().to_owned() } else { edge_label(edge) };
+        text.push_str(&line(edge.state, route, &label, origin));
+    }
     let mut sorted: Vec<_> = curves.iter().collect();
     sorted.sort_by_key(|(_, (state, _))| *state);
-    routed.extend(sorted.into_iter().map(|((from, to), (state, edges))| {
+    text.extend(sorted.into_iter().map(|((from, to), (state, edges))| {
         let edge = &overview.edges[edges[0]];
         let is_bundle = edges.len() > 1 || (is_folded(edge.from) && is_folded(edge.to));
-        let label = if is_bundle || from == to || curves.len() > MAX_LABELS {
+        let label = if is_bundle || from == to || is_crowded || curves.len() > MAX_LABELS {
             sign(*state).trim().to_owned()
         } else {
             edge_label(edge)
         };
         line(*state, &curve(*from, *to), &label, (0, 0))
     }));
-    (routed, curves.len() < all)
+    (text, curves.len() < all)
 }
 
 /// An icon with its word.

@@ -165,6 +165,11 @@ fn is_legible_with_thirty_workloads(browser: &mut Browser) {
         (browser.texts(".hub text"), browser.texts(".edge").len()),
         (vec!["+29 clients".to_owned()], 28)
     );
+    assert_eq!(browser.texts(".edge text"), [""; 0], "a crowded map shows no ports at first");
+    browser.click(".node", "service-number-5");
+    assert_eq!(browser.texts(".edge.dim text"), [""; 0]);
+    // From its client, to its two servers, and to the collector.
+    assert_eq!(browser.texts(".edge text"), ["8080"; 4]);
     browser.click(".node", "collector");
     assert_eq!(browser.texts(".edge").len(), 28 + 29);
 }

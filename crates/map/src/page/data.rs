@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use netenf_overview::{Connection, Decision, EdgeState, Finding, NamespaceSummary, Node, Overview};
 use serde::Serialize;
 
-use crate::drawing::{MAX_LABELS, MAX_LINES};
+use crate::drawing::{MAX_LABELS, MAX_LINES, MAX_UNCROWDED_LINES};
 use crate::layout::{CARD, GAP, Layout, MARGIN, Rect, Route};
 use crate::wording::{edge_label, sign, state_title, title};
 
@@ -20,6 +20,7 @@ struct Data<'a> {
     margin: i32,
     max_lines: usize,
     max_labels: usize,
+    max_uncrowded_lines: usize,
     has_columns: bool,
     hub_edges: Vec<usize>,
     groups: Vec<Group<'a>>,
@@ -105,6 +106,7 @@ pub(super) fn json(overview: &Overview, layout: &Layout) -> String {
         margin: MARGIN,
         max_lines: MAX_LINES,
         max_labels: MAX_LABELS,
+        max_uncrowded_lines: MAX_UNCROWDED_LINES,
         has_columns: layout.has_columns,
         hub_edges: layout.hubs.edges.iter().copied().collect(),
 

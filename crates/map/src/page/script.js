@@ -106,12 +106,15 @@ function shape(tag, attributes, ...children) {
 
 function draw() {
   const shown = lines();
-  const isCrowded = shown.filter((line) => !line.route).length > data.maxLabels;
+  const isCrowded = shown.length > data.maxUncrowdedLines;
+  const hasManyCurves = shown.filter((line) => !line.route).length > data.maxLabels;
   const drawn = shown.map(({ edge, edges, route, isSelected }) => {
     const { path, label } = route || curve(edge.from.box, edge.to.box);
     const origin = route && data.hasColumns ? edge.from.group.box : { x: 0, y: 0 };
     const isBundle = edges.length > 1 || (edge.from.group.isFolded && edge.to.group.isFolded);
-    const wanted = isBundle || edge.from === edge.to || (isCrowded && !route) ? edge.state.sign : edge.label;
+    const isChosen = isSelected && (selection.node || selection.isEdge);
+    const hasRoom = !isCrowded && (route || !hasManyCurves);
+    const wanted = !isBundle && edge.from !== edge.to && (hasRoom || isChosen) ? edge.label : edge.state.sign;
     const text = label ? wanted : "";
     const width = text.length * 7 + 10;
     const mark = selection && (isSelected ? selection.isEdge && "selected" : "dim");
