@@ -1072,7 +1072,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__apply)
-            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2778,7 +2778,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__derive)
-            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --accept-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6552,7 +6552,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__promote)
-            opts="-l -f -k -y -o -n -A -s -v -h --selector --direction --namespace-selector --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --accept-uncovered --deny-all --skip-monitor --revert-after --skip-failed --recheck --default-deny --no-default-deny --dns-proxy --resume --output-dir --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -f -k -y -o -n -A -s -v -h --selector --direction --namespace-selector --all --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --min-window --quiet-period --accept --all-checks --deny-uncovered --deny-all --skip-monitor --revert-after --skip-failed --recheck --default-deny --no-default-deny --dns-proxy --resume --output-dir --yes --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6635,10 +6635,10 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
                     return 0
                     ;;
-                --accept-uncovered)
+                --deny-uncovered)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -6876,7 +6876,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)

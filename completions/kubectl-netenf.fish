@@ -70,14 +70,14 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection, or add a rule for an uncovered item, a violation or a suggestion'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "history" -d 'Show the changes of proposals and policies'
@@ -460,7 +460,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept-hints -d 'Also write rules for connections that are guessed from names'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l allow-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l running -d 'Derive from the workloads that run in the cluster too; this is the default without manifests'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secrets -d 'Also read the Secrets of those workloads\' namespaces, for the hosts in them'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l from-cluster -d 'Read those objects from the cluster; this is the default if nothing else shows the enforcer'
@@ -561,7 +561,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept-hints -d 'Also write rules for connections that are guessed from names'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l allow-hints -d 'Also write rules for connections that are guessed from names'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l wait -d 'Wait until each group of workloads is available before the next is applied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scheduling-gates -d 'Add a scheduling gate to pod templates, which the agent removes when the policies are in force'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l force-conflicts -d 'Take over fields that other managers own'
@@ -955,7 +955,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn' -r -f -a "window\t''
-quiet\t''
+new-rules\t''
 traffic\t''
 enforcer\t''
 dns\t''
@@ -975,7 +975,7 @@ restart\t''
 unverified\t''
 clients\t''
 unread\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept-uncovered -d 'Uncovered items that may be denied: their IDs, or all' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-uncovered -d 'Uncovered connections to keep blocked: their IDs, or all' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
@@ -1306,7 +1306,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l unused-for -d 'Recorded time without a connection after which a rule is unused' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Let the agent restore the rules of protecting policies after this time, unless you run confirm' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
-quiet\t''
+new-rules\t''
 traffic\t''
 enforcer\t''
 dns\t''
@@ -2205,14 +2205,14 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Review proposals rule by rule, promote them and follow violations, in a terminal'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection, or add a rule for an uncovered item, a violation or a suggestion'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'Keep a policy in protect mode that would return to monitor mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Acknowledge violations, so that they are no longer reported'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "export" -d 'Export policies as Kubernetes objects to apply'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "history" -d 'Show the changes of proposals and policies'

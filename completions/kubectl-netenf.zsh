@@ -398,7 +398,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
-'--accept-hints[Also write rules for connections that are guessed from names]' \
+'--allow-hints[Also write rules for connections that are guessed from names]' \
 '(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
 '--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
 '(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
@@ -494,7 +494,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
-'--accept-hints[Also write rules for connections that are guessed from names]' \
+'--allow-hints[Also write rules for connections that are guessed from names]' \
 '--wait[Wait until each group of workloads is available before the next is applied]' \
 '--scheduling-gates[Add a scheduling gate to pod templates, which the agent removes when the policies are in force]' \
 '--force-conflicts[Take over fields that other managers own]' \
@@ -760,7 +760,7 @@ never\:"Never"))' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::ids -- IDs of connections, uncovered items, violations or suggestions:_default' \
+'*::ids -- IDs that violations, diff or the preflight print:_default' \
 && ret=0
 ;;
 (ignore)
@@ -890,8 +890,8 @@ egress\:"Out of the workload"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread)' \
-'*--accept-uncovered=[Uncovered items that may be denied\: their IDs, or all]:ID:_default' \
+'*--accept=[Preflight checks to accept if they fail or warn]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread)' \
+'*--deny-uncovered=[Uncovered connections to keep blocked\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
 '(--revert-after --dry-run)--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
@@ -945,7 +945,7 @@ never\:"Never"))' \
 '(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
 '(--default-deny)--no-default-deny[Leave the future workloads of namespace/NAME open]' \
 '(--protect --resume)--dns-proxy[For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers]' \
-'(--monitor --protect --output-dir --accept-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
+'(--monitor --protect --output-dir --deny-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -1236,7 +1236,7 @@ egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--unused-for=[Recorded time without a connection after which a rule is unused]:TIME:_default' \
 '--revert-after=[Let the agent restore the rules of protecting policies after this time, unless you run confirm]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail, as for promote]:ITEM:(window quiet traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread)' \
+'*--accept=[Preflight checks to accept if they fail, as for promote]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread)' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -2350,14 +2350,14 @@ _kubectl-netenf_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Allow a connection, or add a rule for an uncovered item, a violation or a suggestion' \
+'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
-'confirm:Keep a policy in protect mode that would return to monitor mode' \
+'confirm:End the trial of protect mode, and keep the policies in force' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
 'violations:List connections that policies deny, or would deny in protect mode' \
-'ack:Acknowledge violations, so that they are no longer reported' \
+'ack:Keep a connection blocked on purpose, so that it is no longer reported' \
 'prune:Remove rules that are unused, or whose peer no longer exists' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \
@@ -2471,14 +2471,14 @@ _kubectl-netenf__subcmd__help_commands() {
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
 'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
-'allow:Allow a connection, or add a rule for an uncovered item, a violation or a suggestion' \
+'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
 'promote:Turn proposals into policies that monitor or protect' \
-'confirm:Keep a policy in protect mode that would return to monitor mode' \
+'confirm:End the trial of protect mode, and keep the policies in force' \
 'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
 'violations:List connections that policies deny, or would deny in protect mode' \
-'ack:Acknowledge violations, so that they are no longer reported' \
+'ack:Keep a connection blocked on purpose, so that it is no longer reported' \
 'prune:Remove rules that are unused, or whose peer no longer exists' \
 'export:Export policies as Kubernetes objects to apply' \
 'history:Show the changes of proposals and policies' \

@@ -13,8 +13,9 @@ use crate::output::{self, Template};
 use crate::program_name::ProgramName;
 
 mod flag_groups;
+mod short_help;
 
-/// Learn which workloads talk to each other, review least-privilege policies, and enforce them
+/// Audit, write and fix the network policies of a Kubernetes cluster
 #[derive(Debug, Parser)]
 #[command(
     name = "kubectl netenf",
@@ -22,10 +23,8 @@ mod flag_groups;
     disable_version_flag = true,
     subcommand_required = true,
     arg_required_else_help = true,
-    after_help = "In a cluster, begin with learn, review, violations --watch and promote --protect.
-
-Examples:
-  # Learn from a recording
+    after_help = "Examples:
+  # Without a cluster: learn from a recording
   kubectl netenf learn --input-file flows.jsonl --dir policies
 
   # Look at what is proposed
@@ -49,7 +48,11 @@ pub(crate) struct Cli {
 impl Cli {
     /// Parses the arguments of the process.
     pub(crate) fn from_arguments(arguments: Vec<OsString>) -> Result<Self, clap::Error> {
-        let mut matches = program().try_get_matches_from(arguments)?;
+        let mut command = program();
+        if short_help::is_wanted(&arguments) {
+            command = short_help::apply(command);
+        }
+        let mut matches = command.try_get_matches_from(arguments)?;
         let cli = Self::from_arg_matches(&matches)?;
         Ok(Self { typed: matches.remove_subcommand().unwrap_or_default().1, ..cli })
     }
@@ -83,7 +86,8 @@ fn program() -> clap::Command {
 /// The template of the main help. It lists the verbs in groups as kubectl does, which clap cannot.
 fn grouped_help(program: &clap::Command) -> String {
     let (header, literal) = (program.get_styles().get_header(), program.get_styles().get_literal());
-    let mut template = String::from("{about-with-newline}\n{usage-heading} {usage}\n");
+    let tasks = ProgramName::current().rewrite(short_help::TASKS);
+    let mut template = format!("{{about-with-newline}}\n{tasks}\n{{usage-heading}} {{usage}}\n");
     for (heading, names) in GROUPS {
         let _ = writeln!(template, "\n{header}{heading}:{header:#}");
         let verbs = names.iter().filter_map(|name| program.find_subcommand(name));

@@ -7,6 +7,7 @@ mod name;
 mod print;
 mod rule;
 mod serialize;
+mod skip_reason;
 mod table;
 mod template;
 mod transports;
@@ -14,7 +15,8 @@ mod wrap;
 
 pub(crate) use netenf_learn::wording::{list_some, pluralize};
 pub(crate) use netenf_proposals::text::{
-    escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, workload,
+    escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, times,
+    uncovered_reason, workload,
 };
 
 pub(crate) use confirm::{agrees, ask, can_ask, confirm};
@@ -30,9 +32,10 @@ pub(crate) use serialize::{
     Items, Sorted, YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents,
     yaml_value,
 };
+pub(crate) use skip_reason::skip_reasons;
 pub(crate) use table::Table;
 pub(crate) use template::{OrTemplate, Template};
-pub(crate) use transports::{PortsJson, ports_json, ports_text};
+pub(crate) use transports::{PortsJson, ports_from, ports_json, ports_text};
 pub(crate) use wrap::{terminal_width, wrapped};
 
 /// Values of `--output` for commands that print either text or JSON.

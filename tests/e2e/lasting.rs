@@ -27,7 +27,7 @@ fn an_application_is_protected_by_the_hints_and_works_after_rollouts() {
     run_backup(&shop, "first");
     await_equal(|| names(&shop, "wnpp"), &POLICIES);
     wait("both ends list the node port, for both versions", || {
-        plugin("diff").1.lines().filter(|line| line.contains("  NodePort  ")).count() == 3
+        plugin("diff").1.lines().filter(|line| line.contains("  node port  ")).count() == 3
     });
 
     wait("diff counts connections that the agent has not written yet", || {

@@ -12,7 +12,7 @@ const GROUPS: [(&str, &str, &str); 20] = [
     (
         "promote",
         "Preflight",
-        "min-window quiet-period accept all-checks accept-uncovered deny-all skip-monitor skip-failed recheck",
+        "min-window quiet-period accept all-checks deny-uncovered deny-all skip-monitor skip-failed recheck",
     ),
     ("promote demote prune", "Selection", "all"),
     (
@@ -32,7 +32,7 @@ const GROUPS: [(&str, &str, &str); 20] = [
     (
         "derive apply",
         "Rules",
-        "scope internet default-deny unknown-clients accept-hints namespaces form",
+        "scope internet default-deny unknown-clients allow-hints namespaces form",
     ),
     (
         "derive apply",

@@ -14,7 +14,7 @@ use crate::wiring::connections::{ObjectFiles, parse_ids};
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::session::Session;
 
-/// Acknowledge violations, so that they are no longer reported
+/// Keep a connection blocked on purpose, so that it is no longer reported
 ///
 /// Acknowledged connections stay denied, and new ones are only counted. To permit them, use allow.
 /// IDs are those that violations prints; the first four characters are enough if they are unique.

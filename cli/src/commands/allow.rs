@@ -4,11 +4,15 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 use netenf_analysis::endpoint::EndpointPattern;
-use netenf_workflow::{AllowBy, ConnectionRef};
+use netenf_api::Direction;
+use netenf_proposals::lifecycle::{Resource, rules_with_evidence};
+use netenf_proposals::text::{PeerNames, port_text};
+use netenf_workflow::{AllowBy, ConnectionRef, Level, StoreView as _};
 
 use super::check::parse_destination;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
+use crate::output::list_some;
 use crate::wiring::connections::{ObjectFiles, parse_ids};
 use crate::wiring::session::Session;
 
@@ -16,7 +20,7 @@ mod effect;
 mod into;
 mod request;
 
-/// Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
+/// Allow a connection that is blocked, or would be blocked in protect mode
 ///
 /// A connection is opened at both ends. Name it by --from and --to, or by its ID, which begins with c.
 /// The other IDs change one policy. A workload under a default-deny gets policies of its own.
@@ -50,7 +54,7 @@ mod request;
   # Show what a suggested port range would change
   kubectl netenf allow s81c0qz --dir policies --dry-run")]
 pub(crate) struct Args {
-    /// IDs of connections, uncovered items, violations or suggestions
+    /// IDs that violations, diff or the preflight print
     #[arg(value_name = "ID", required_unless_present = "from", conflicts_with = "from")]
     ids: Vec<String>,
     /// The client: a workload, an address, a CIDR, apiserver or world
@@ -115,7 +119,32 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let mut plan = netenf_workflow::allow(&session, &args.ids, global.selected_namespace(), by)?;
     session.add_diffs(&mut plan)?;
+    let new_rules: Vec<String> = plan
+        .objects()
+        .filter_map(|after| describe_new_rules(&session.find(&after.key())?.object, after))
+        .collect();
+    plan.follow_ups.extend(new_rules.into_iter().map(|text| Level::Info.message(text)));
     session.await_agent(global, session.execute(global, plan)?)
+}
+
+/// Says what was opened, which an ID does not; `None` if no rule is new.
+fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
+    let (old, new) = (rules_with_evidence(before), rules_with_evidence(after));
+    let key = after.key();
+    let names = PeerNames::new(new.iter(), &key.namespace);
+    let mut added = Vec::new();
+    for rule in new.iter().filter(|rule| !rule.is_in(&old)) {
+        let preposition = match rule.direction {
+            Direction::Ingress => "from",
+            Direction::Egress => "to",
+        };
+        let (peer, port) = (names.get(&rule.peer), port_text(rule.port.as_ref()));
+        added.push(format!("{preposition} {peer} on {port}"));
+    }
+    if added.is_empty() {
+        return None;
+    }
+    Some(format!("opened in {}/{}: {}", key.namespace, key.name, list_some(added, 3)))
 }
 
 impl Args {

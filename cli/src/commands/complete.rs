@@ -106,7 +106,7 @@ impl<'a> Typed<'a> {
             (Some("context"), _) => Names::Contexts,
             (Some("cluster"), _) => Names::Clusters,
             (Some("user"), _) => Names::Users,
-            (Some("accept-uncovered"), _) => Names::Uncovered,
+            (Some("deny-uncovered"), _) => Names::Uncovered,
             (_, "NAMESPACE") => Names::Namespaces,
             (_, "WORKLOAD" | "ENDPOINT") => Names::Workloads,
             (_, "ID") if is_ack && is_undo => Names::Acknowledged,

@@ -21,7 +21,7 @@ use crate::wiring::session::Session;
 /// The seconds that are left for reading and writing after the wait.
 const TIME_TO_CONFIRM: i64 = 30;
 
-/// Keep a policy in protect mode that would return to monitor mode
+/// End the trial of protect mode, and keep the policies in force
 ///
 /// After promote --protect --revert-after TIME, the agent returns the policy to monitor mode unless
 /// you confirm it in time. It also does so if you can no longer reach the cluster.

@@ -221,7 +221,7 @@ fn text(explained: &Explained) -> String {
                 table.row(vec![
                     preposition.to_owned(),
                     endpoint_text(peer),
-                    output::ports_text(&link.allowed) + mark,
+                    output::ports_from(&link.source, &link.allowed) + mark,
                 ]);
             }
         }

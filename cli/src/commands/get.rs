@@ -23,7 +23,7 @@ mod tree;
 ///
 /// STATE is learning (no rules yet, or new rules within the last hour of the recording), stable (no
 /// new rules in that hour), ignored, monitor or protect. NEW counts the rules of that hour. UNCOVERED counts
-/// the connections that no rule allows; accepted(N) are those that a user accepted to be denied.
+/// the connections that no rule allows; kept-blocked(N) are those that a user chose to leave denied.
 /// BLOCKED counts the denied attempts that nobody has decided, and TRIAL is the time left to confirm.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
@@ -251,8 +251,8 @@ fn uncovered(object: &Resource) -> String {
     let accepted = object.uncovered().iter().filter(|item| item.accepted).count();
     match (object.uncovered().len() - accepted, accepted) {
         (open, 0) => open.to_string(),
-        (0, accepted) => format!("accepted({accepted})"),
-        (open, accepted) => format!("{open}+accepted({accepted})"),
+        (0, accepted) => format!("kept-blocked({accepted})"),
+        (open, accepted) => format!("{open}+kept-blocked({accepted})"),
     }
 }
 

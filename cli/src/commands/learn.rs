@@ -239,7 +239,7 @@ fn learn(
     };
     recording_report::report_funnel(&outcome.funnel, &summary);
     let whereabouts = if outcome.unassigned.is_empty() {
-        "are allowed, accepted or listed as violations"
+        "are allowed, kept blocked or listed as violations"
     } else {
         "belong to no proposal"
     };
@@ -452,7 +452,7 @@ fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
 fn report_totals(totals: LearnTotals, whereabouts: Option<&str>) {
     let mut parts = vec![output::pluralize(totals.proposals, "proposal")];
     parts.extend((totals.policies > 0).then(|| policies(totals.policies)));
-    parts.push(output::pluralize(totals.uncovered, "uncovered item"));
+    parts.push(output::pluralize(totals.uncovered, "undecided rule"));
     let whereabouts = whereabouts.filter(|_| totals.uncovered == 0);
     let remark = whereabouts.map(|place| format!("; the uncovered flows {place}"));
     report(&(parts.join(", ") + &remark.unwrap_or_default()));

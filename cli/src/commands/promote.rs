@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::DenyAll;
@@ -45,8 +45,8 @@ mod preflight_table;
   # Show the preflight without changing anything
   kubectl netenf promote deployment/web --protect -n shop --dir policies --dry-run
 
-  # Protect a workload, and accept that uncovered connections are denied
-  kubectl netenf promote sts/db -n shop --protect --accept-uncovered all --dir policies")]
+  # Protect a workload, and deny its uncovered connections
+  kubectl netenf promote sts/db -n shop --protect --deny-uncovered all --dir policies")]
 #[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
@@ -71,13 +71,18 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = clock::parse_seconds)]
     quiet_period: i64,
     /// Preflight checks to accept if they fail or warn
-    #[arg(long, value_name = "ITEM", requires = "protect", value_delimiter = ',', value_parser = accept_parser())]
+    #[arg(long, value_name = "CHECK", requires = "protect", value_delimiter = ',', value_parser = accept_parser())]
     accept: Vec<CheckName>,
     /// Print every check of every policy, also those that pass
     #[arg(long, requires = "protect")]
     all_checks: bool,
-    /// Uncovered items that may be denied: their IDs, or all
-    #[arg(long, value_name = "ID", value_delimiter = ',')]
+    /// Uncovered connections to keep blocked: their IDs, or all
+    #[arg(
+        long = "deny-uncovered",
+        alias = "accept-uncovered",
+        value_name = "ID",
+        value_delimiter = ','
+    )]
     accept_uncovered: Vec<String>,
     /// Protect even without any rule, which denies everything
     #[arg(long, requires = "protect")]
@@ -189,9 +194,10 @@ pub(super) fn require_agent(
 }
 
 pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
-    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(CheckName::as_str)).try_map(|name| {
+    let value = |check: CheckName| PossibleValue::new(check.label()).alias(check.as_str());
+    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(value)).try_map(|name| {
         let mut checks = CheckName::ACCEPTED_BY_NAME.into_iter();
-        checks.find(|check| check.as_str() == name).ok_or("not a check")
+        checks.find(|check| check.label() == name || check.as_str() == name).ok_or("not a check")
     })
 }
 
@@ -271,7 +277,7 @@ impl Args {
         manifest::write_manifests(folder, plan.objects().filter_map(Resource::as_policy))?;
         if !self.accept_uncovered.is_empty() {
             report(
-                "note: manifests do not record accepted items, so these stay listed as uncovered",
+                "note: manifests do not record what you keep blocked, so it stays listed as uncovered",
             );
         }
         let (manifests, folder) = (pluralize(plan.operations.len(), "manifest"), folder.display());

@@ -45,7 +45,7 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TIME", value_parser = clock::parse_seconds)]
     revert_after: Option<i64>,
     /// Preflight checks to accept if they fail, as for promote
-    #[arg(long, value_name = "ITEM", value_delimiter = ',', value_parser = accept_parser())]
+    #[arg(long, value_name = "CHECK", value_delimiter = ',', value_parser = accept_parser())]
     accept: Vec<CheckName>,
     #[command(flatten)]
     state: StateArgs,

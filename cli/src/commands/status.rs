@@ -180,9 +180,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
         "skipped     {}",
         funnel.skipped.values().copied().fold(0, u64::saturating_add)
     ));
-    let mut skipped: Vec<(&&str, &u64)> = funnel.skipped.iter().collect();
-    skipped.sort_by(|a, b| b.1.cmp(a.1).then_with(|| a.0.cmp(b.0)));
-    lines.extend(skipped.into_iter().map(|(reason, count)| format!("  {reason:<22}{count}")));
+    lines.extend(output::skip_reasons(&funnel.skipped).iter().map(|reason| format!("  {reason}")));
     lines.push(format!(
         "lost        {} (reported by the sources, not part of received)",
         funnel.lost
@@ -208,7 +206,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
 fn exceeded_limits(state: &LearnedState) -> Option<String> {
     let Dropped { edges, unassigned, nodes, denials } = state.dropped;
     let parts = [
-        ("edges", edges),
+        ("connections", edges),
         ("without a proposal", unassigned),
         ("nodes", nodes),
         ("denials by others", denials),
@@ -230,9 +228,15 @@ fn unassigned_text(unassigned: &wiring::learned_state::Unassigned) -> String {
     let needs_all_subjects = Subjects::All.cover(kind) && !Subjects::Standard.cover(kind);
     let note =
         if needs_all_subjects { "; learn with --subjects all to get a proposal" } else { "" };
+    // A newer version may have stored a reason that this one does not know.
+    let reason = unassigned
+        .reason
+        .parse()
+        .map_or(unassigned.reason.as_str(), |reason| output::uncovered_reason(reason));
     format!(
-        "  {subject} {arrow} {peer} {port}{} x{}: {}{note}",
-        unassigned.protocol, unassigned.count, unassigned.reason
+        "  {subject} {arrow} {peer} {port}{}, {}: {reason}{note}",
+        unassigned.protocol,
+        output::times(unassigned.count)
     )
 }
 

@@ -1,6 +1,6 @@
 //! Allowed ports and protocols as text and as JSON.
 
-use netenf_analysis::reachability::AllowedTransports;
+use netenf_analysis::reachability::{AllowedTransports, LinkEndpoint};
 use netenf_policy::{Protocol, TransportSet};
 use netenf_proposals::text::transports_text as text;
 use serde::Serialize;
@@ -21,7 +21,20 @@ pub(crate) struct PortsJson {
 
 /// The allowed ports as text; those between only some pods are last: `80/TCP,443/TCP (some pods)`.
 pub(crate) fn ports_text(allowed: &AllowedTransports) -> String {
-    let partial = format!("{} (some pods)", text(&partial(allowed)));
+    with_remark(allowed, "some pods")
+}
+
+/// The same for the ports that `source` may use. A node may always reach its own pods.
+pub(crate) fn ports_from(source: &LinkEndpoint, allowed: &AllowedTransports) -> String {
+    if matches!(source, LinkEndpoint::Nodes(_)) && allowed.any_pair == TransportSet::all() {
+        with_remark(allowed, "some pods, such as those on the same node")
+    } else {
+        ports_text(allowed)
+    }
+}
+
+fn with_remark(allowed: &AllowedTransports, remark: &str) -> String {
+    let partial = format!("{} ({remark})", text(&partial(allowed)));
     match (allowed.is_partial(), allowed.every_pair.is_empty()) {
         (false, _) => text(&allowed.every_pair),
         (true, true) => partial,

@@ -278,9 +278,8 @@ impl Outcomes {
             format!("violations  {}", self.violations),
             format!("skipped     {}", self.skipped.values().copied().fold(0, u64::saturating_add)),
         ];
-        let mut skipped: Vec<_> = self.skipped.iter().collect();
-        skipped.sort_by_key(|(_, count)| std::cmp::Reverse(**count));
-        lines.extend(skipped.into_iter().map(|(reason, count)| format!("  {reason:<22}{count}")));
+        let reasons = crate::output::skip_reasons(&self.skipped);
+        lines.extend(reasons.iter().map(|reason| format!("  {reason}")));
         lines
     }
 }

@@ -46,7 +46,7 @@ pub(crate) struct DeriveArgs {
     #[arg(long, alias = "permissiveness", value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
     unknown_clients: UnknownClients,
     /// Also write rules for connections that are guessed from names
-    #[arg(long)]
+    #[arg(long = "allow-hints", alias = "accept-hints")]
     accept_hints: bool,
     /// Namespaces that get policies; by default those of the workloads, without kube-system
     #[arg(long, value_delimiter = ',', value_name = "NAMES", value_parser = parse_namespace)]

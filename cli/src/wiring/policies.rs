@@ -108,7 +108,7 @@ impl PolicyInput {
         }
         global.with_store().map_err(|error| {
             error.with_hint(format!(
-                "or give -f or --cluster-state, such as the output of {GetState}"
+                "or give the cluster's objects with --cluster-state, such as the output of {GetState}"
             ))
         })
     }

@@ -46,11 +46,7 @@ pub(crate) fn report_funnel(funnel: &Funnel, summary: &Summary) {
         funnel.lost
     ));
     if skipped > 0 {
-        let mut reasons: Vec<(&&str, &u64)> = funnel.skipped.iter().collect();
-        reasons.sort_by(|a, b| b.1.cmp(a.1).then_with(|| a.0.cmp(b.0)));
-        let reasons: Vec<String> =
-            reasons.iter().map(|(reason, count)| format!("{count} {reason}")).collect();
-        report(&format!("skipped: {}", reasons.join(", ")));
+        report(&format!("skipped: {}", output::skip_reasons(&funnel.skipped).join(", ")));
     }
     if summary.ignored > 0 {
         report(&format!("{} without flows", counted(summary.ignored, "line")));

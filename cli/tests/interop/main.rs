@@ -31,7 +31,7 @@ const PROTECT: [&str; 9] = [
     "--protect",
     "--accept",
     "window,quiet,traffic,enforcer,dns",
-    "--accept-uncovered",
+    "--deny-uncovered",
     "all",
     "--output=json",
 ];

@@ -79,7 +79,7 @@ fn counts_repeated_violations_as_acknowledged() {
     exit 0
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
+    skipped: replies (6)
     hidden: 1 acknowledged connection; --acknowledged also shows these
     ");
     insta::assert_snapshot!(environment.run(&format!("violations --acknowledged -n shop {LATER}")), @"
@@ -89,7 +89,7 @@ fn counts_repeated_violations_as_acknowledged() {
     cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
+    skipped: replies (6)
     listed: 1 violation with 3 connections
     ");
     environment.run_ok(&format!("learn {LATER}"));
@@ -124,7 +124,7 @@ fn undo_reports_a_violation_again() {
     ");
     // A rollback restores the rules and keeps the acknowledgement.
     environment.run_ok(ack);
-    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,quiet,enforcer,dns --accept-uncovered all --dir policies");
+    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,quiet,enforcer,dns --deny-uncovered all --dir policies");
     environment.run_ok("rollback deployment-web-egress --dir policies");
     assert_eq!(environment.run_ok("violations --dir policies"), "");
 }

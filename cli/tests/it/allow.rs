@@ -17,6 +17,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z (dry run)
     ----- stderr -----
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
+    opened in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     assert_eq!(environment.files("policies"), before);
     insta::assert_snapshot!(environment.run(&format!("allow {} --dir policies", &id[..4])), @"
@@ -25,16 +26,17 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z
     ----- stderr -----
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
+    opened in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
-    + allow     -> 203.0.113.7/32       443/TCP   8x  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
-    + allow     -> 203.0.113.8/32       443/TCP   0x  manual
-    + allow     -> 203.0.113.9/32       443/TCP   0x  manual
-    + allow     -> kube-system/dns      53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+    + allow     -> 203.0.113.7/32       443/TCP   8 times  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
+    + allow     -> 203.0.113.8/32       443/TCP   not seen  manual
+    + allow     -> 203.0.113.9/32       443/TCP   not seen  manual
+    + allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns      53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api  8080/TCP  40 times  last 3h ago
+    ? uncovered -> shop/statefulset/db  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
         the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
@@ -52,11 +54,11 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     environment.run_ok(&format!("allow {id} --cidr 203.0.113.0/24 --dir policies"));
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
-    + allow     -> 203.0.113.0/24       443/TCP   8x  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
-    + allow     -> kube-system/dns      53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+    + allow     -> 203.0.113.0/24       443/TCP   8 times  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
+    + allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns      53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api  8080/TCP  40 times  last 3h ago
+    ? uncovered -> shop/statefulset/db  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
         the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
@@ -68,12 +70,12 @@ fn any_allows_all_external_ipv4_and_ipv6_addresses() {
     environment.run_ok(&format!("allow {id} --any --except 192.0.2.0/24 --dir policies"));
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
-    + allow     -> 0.0.0.0/0 without 10.0.0.0/8,100.64.0.0/10,127.0.0.0/8,169.254.0.0/16,172.16.0.0/12,192.0.2.0/24,192.168.0.0/16  443/TCP   8x  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
-    + allow     -> ::/0 without ::1/128,fc00::/7,fe80::/10                                                                          443/TCP   0x  manual
-    + allow     -> kube-system/dns                                                                                                  53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns                                                                                                  53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api                                                                                              8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+    + allow     -> 0.0.0.0/0 without 10.0.0.0/8,100.64.0.0/10,127.0.0.0/8,169.254.0.0/16,172.16.0.0/12,192.0.2.0/24,192.168.0.0/16  443/TCP   8 times  last 5h ago  manual; seen: api.example.com (External/203.0.113.7)
+    + allow     -> ::/0 without ::1/128,fc00::/7,fe80::/10                                                                          443/TCP   not seen  manual
+    + allow     -> kube-system/dns                                                                                                  53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns                                                                                                  53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api                                                                                              8080/TCP  40 times  last 3h ago
+    ? uncovered -> shop/statefulset/db                                                                                              9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
         the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
@@ -89,20 +91,21 @@ fn allows_a_workload_by_its_pod_labels() {
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
+    opened in shop/deployment-web-egress: to shop/statefulset/db on 9999/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
-    + allow     -> kube-system/dns                         53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
-    + allow     -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  manual
-    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [c7e1eb683]
+    + allow     -> kube-system/dns                         53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns                         53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api                     8080/TCP  40 times  last 3h ago
+    + allow     -> shop/statefulset/db                     9999/TCP  1 time  last 15h ago  manual
+    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8 times  last 5h ago  external  [c7e1eb683]
         if it is needed, allow it by its name: kubectl netenf allow c7e1eb683 --name --dir policies
     ");
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1
     ----- stderr -----
-    error: no uncovered item or violation has the id "uv1v9c5"
+    error: no uncovered connection or violation has the id "uv1v9c5"
     hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
 }
@@ -121,6 +124,7 @@ fn allowing_a_violation_removes_it() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress allows vf760ecfd
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
+    opened in shop/deployment-web-egress: to shop/deployment/cache on 6379/TCP
     ");
     let run = environment.run("get deployment-web-egress -o wide --dir policies");
     insta::assert_snapshot!(run, @"
@@ -143,6 +147,7 @@ fn a_suggested_port_range_replaces_its_ports() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows sfqhgy9
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
+    opened in shop/deployment-web-egress: to shop/deployment/api on 20000-20024/TCP
     ");
     let rules = environment.run_ok("get deployment-web-egress --dir policies -o yaml");
     assert!(rules.contains("endPort: 20024"), "{rules}");
@@ -161,14 +166,14 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     insta::assert_snapshot!(environment.run("allow nothing --dir policies"), @r#"
     exit 1
     ----- stderr -----
-    error: no uncovered item or violation has the id "nothing"
+    error: no uncovered connection or violation has the id "nothing"
     hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
     let id = environment.uncovered_id("deployment-web-egress", "External");
     insta::assert_snapshot!(environment.run(&format!("allow {id} -n monitoring --dir policies")), @r#"
     exit 1
     ----- stderr -----
-    error: no uncovered item or violation has the id "ujr958z"
+    error: no uncovered connection or violation has the id "ujr958z"
     hint: kubectl netenf diff -n monitoring --dir policies and kubectl netenf violations -n monitoring --dir policies show the ids
     "#);
     insta::assert_snapshot!(environment.run(&format!("allow {id} --any --cidr 10.0.0.0/8 --dir policies")), @"
@@ -210,6 +215,7 @@ fn warns_about_a_cidr_for_pods() {
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
     warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
+    opened in shop/deployment-web-egress: to 10.99.0.0/16 on 9999/TCP
     ");
 }
 

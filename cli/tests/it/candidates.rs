@@ -26,7 +26,6 @@ pub(crate) fn assert_candidates(complete: impl Fn(&[&str]) -> String) {
     ");
     insta::assert_snapshot!(complete(&["promote", "--accept"]), @"
     --accept	Preflight checks to accept if they fail or warn
-    --accept-uncovered	Uncovered items that may be denied: their IDs, or all
     :4
     ");
     insta::assert_snapshot!(complete(&["learn", "--input-file", ""]), @":0");

@@ -58,7 +58,6 @@ fn explains_both_directions() {
     ----- stdout -----
     denied  shop/deployment/api -> shop/statefulset/db 5432/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  allow  NetworkPolicy shop/db rule 0
     ");
     insta::assert_snapshot!(check(&environment, "--from deploy/api --to sts/db:5433 -n shop"), @"
@@ -66,7 +65,6 @@ fn explains_both_directions() {
     ----- stdout -----
     denied  shop/deployment/api -> shop/statefulset/db 5433/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   no rule of NetworkPolicy shop/db allows it
                       nearest: NetworkPolicy shop/db rule 0, but not this port
     ");
@@ -75,7 +73,6 @@ fn explains_both_directions() {
     ----- stdout -----
     denied  shop/cronjob/report -> shop/statefulset/db 5432/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
     "#);
 }
@@ -103,7 +100,6 @@ fn applies_baseline_rules_to_egress() {
     ----- stdout -----
     denied  shop/deployment/web -> api.example.com 443/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  allow  not a pod: no policy applies to it
     ");
 }
@@ -127,7 +123,6 @@ fn allows_only_if_all_pairs_of_endpoints_are_allowed() {
     denied  namespace/shop -> shop/statefulset/db 5432/TCP
       denied for 4 of 5 pairs of endpoints, for example shop/pod{app=report} -> shop/pod/db-0
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
     "#);
     insta::assert_snapshot!(check(&environment, "--from world --to shop/deploy/web:80"), @"
@@ -184,7 +179,6 @@ fn takes_pod_labels_from_the_folder() {
     ----- stdout -----
     denied  shop/deployment/web -> shop/statefulset/db 5432/TCP
       egress   deny   no rule of WorkloadNetworkPolicyProposal shop/deployment-web-egress allows it
-                      nearest: WorkloadNetworkPolicyProposal shop/deployment-web-egress rule 0, but not this port and not this peer
       ingress  deny   no rule of WorkloadNetworkPolicyProposal shop/statefulset-db-ingress allows it
                       nearest: WorkloadNetworkPolicyProposal shop/statefulset-db-ingress rule 0, but not this peer
     ");
@@ -216,7 +210,7 @@ fn reports_unknown_endpoints_with_a_hint() {
     ----- stderr -----
     error: no folder is given, and no cluster is configured
     hint: add --dir DIR, or set NETENF_DIR or KUBECONFIG
-    hint: or give -f or --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
+    hint: or give the cluster's objects with --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
     ");
 }
 
@@ -236,7 +230,6 @@ fn warns_about_unknown_fields_and_denies() {
     ----- stdout -----
     denied  shop/deployment/api -> shop/statefulset/db 5432/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
     ----- stderr -----
     warning: policies.yaml, line 2: NetworkPolicy shop/db: spec.ingress[0].from[0].podSelectors: is not known: the API server drops it, so it has no effect
@@ -337,7 +330,7 @@ fn objects_from_filename_replace_those_of_the_cluster() {
 #[test]
 fn policies_of_the_folder_replace_those_of_the_cluster() {
     let environment = Environment::with_proposals();
-    environment.run_ok("promote deployment/api -n shop --protect --direction ingress --accept-uncovered all --dir policies");
+    environment.run_ok("promote deployment/api -n shop --protect --direction ingress --deny-uncovered all --dir policies");
     let policy = environment.read("policies/shop/deployment-api-ingress.policy.yaml");
     let state = environment.read("state.yaml");
     let open = policy.replace("port: 8080", "port: 8081");
@@ -372,7 +365,6 @@ fn resolves_services_to_their_pods() {
     ----- stdout -----
     denied  shop/cronjob/report -> shop/service/db 5432/TCP
       egress   deny   BaselineAdminNetworkPolicy default rule 1, Baseline tier
-                      nearest: BaselineAdminNetworkPolicy default rule 0, Baseline tier, but not this port and not this peer
       ingress  deny   ClusterNetworkPolicy guard rule 0 "no-jobs", Admin tier
     ----- stderr -----
     note: Service shop/db is headless and translates no ports: the connection is to 5432/TCP of shop/statefulset/db
@@ -477,7 +469,7 @@ fn only_objects_that_matter_change_the_exit_code() {
 #[test]
 fn fails_without_the_labels_of_a_workload() {
     let environment = Environment::with_proposals();
-    environment.run_ok("promote deployment/web -n shop --protect --direction egress --accept-uncovered all --dir policies");
+    environment.run_ok("promote deployment/web -n shop --protect --direction egress --deny-uncovered all --dir policies");
     let name = "policies/shop/deployment-web-egress.policy.yaml";
     let policy = environment.read(name);
     let wider = policy.replacen(

@@ -256,8 +256,8 @@ fn names_a_pod_that_the_cluster_state_lacks() {
     exit 0
     ----- stderr -----
     1 flow received: 0 learned, 1 uncovered, 0 skipped, 0 violating, 0 errors; 0 lost by the source
-    0 proposals, 0 uncovered items; the uncovered flows belong to no proposal
-    seen, but without a proposal: 1 UnknownOwner
+    0 proposals, 0 undecided rules; the uncovered flows belong to no proposal
+    seen, but without a proposal: shop/pod/b-1
     hint: --cluster-state lacks 1 pod of this recording, such as shop/pod/b-1; export the objects while these pods exist
     ");
 }

@@ -58,14 +58,14 @@ fn completes_for_kubectl() {
     get	List proposals and policies
     diff	Show what promoting would allow, or what protecting would have denied
     review	Review proposals rule by rule, promote them and follow violations, in a terminal
-    allow	Allow a connection, or add a rule for an uncovered item, a violation or a suggestion
+    allow	Allow a connection that is blocked, or would be blocked in protect mode
     ignore	Set a proposal aside, so that it is only promoted by name
     relearn	Delete a proposal, so that it is learned again from new traffic
     promote	Turn proposals into policies that monitor or protect
-    confirm	Keep a policy in protect mode that would return to monitor mode
+    confirm	End the trial of protect mode, and keep the policies in force
     demote	Take a policy one step back: from protect to monitor, or from monitor to a proposal
     violations	List connections that policies deny, or would deny in protect mode
-    ack	Acknowledge violations, so that they are no longer reported
+    ack	Keep a connection blocked on purpose, so that it is no longer reported
     prune	Remove rules that are unused, or whose peer no longer exists
     export	Export policies as Kubernetes objects to apply
     history	Show the changes of proposals and policies

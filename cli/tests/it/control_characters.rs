@@ -88,7 +88,7 @@ fn an_invalid_name_does_not_affect_other_proposals() {
     let run = environment.run("learn --input-file flows.jsonl --dir policies");
     assert_eq!(run.code, 0, "{run}");
     assert!(run.stdout.contains("deployment-api-ingress created"), "{run}");
-    assert!(run.stderr.contains("3 UnknownOwner"), "{run}");
+    assert!(run.stderr.contains("without a proposal: "), "{run}");
 }
 
 #[test]

@@ -34,12 +34,12 @@ fn both_ends_of_a_node_port_are_protected_by_the_commands_of_diff() {
     exit 1
     ----- stdout -----
     proposal shop/deployment-api-ingress
-    ? uncovered <- nodeport/shop/public  8080/TCP  3x  last 26h ago  NodePort  [c67d7bfd3]; also seen with a node as the peer, which forwards it
+    ? uncovered <- nodeport/shop/public  8080/TCP  3 times  last 26h ago  node port  [c67d7bfd3]; also seen with a node as the peer, which forwards it
         a node port hides its clients, so open the port to everyone: kubectl netenf allow c67d7bfd3 --dir policies
     proposal shop/deployment-web-egress
-    + allow     -> kube-system/dns       53/TCP     0x  infrastructure
-    + allow     -> kube-system/dns       53/UDP     0x  infrastructure
-    ? uncovered -> nodeport/shop/public  30080/TCP  3x  last 26h ago  NodePort  [c5937c344]
+    + allow     -> kube-system/dns       53/TCP     not seen  infrastructure
+    + allow     -> kube-system/dns       53/UDP     not seen  infrastructure
+    ? uncovered -> nodeport/shop/public  30080/TCP  3 times  last 26h ago  node port  [c5937c344]
         allow the node port and the pods behind it: kubectl netenf allow c5937c344 --dir policies
     ");
     for command in commands(&environment) {
@@ -58,7 +58,7 @@ fn both_ends_of_a_node_port_are_protected_by_the_commands_of_diff() {
 #[test]
 fn a_node_port_can_be_left_denied() {
     let environment = with_node_port();
-    let run = environment.run(&format!("{PROTECT} --deny-all --accept-uncovered all"));
+    let run = environment.run(&format!("{PROTECT} --deny-all --deny-uncovered all"));
     assert_eq!(run.code, 0, "{run}");
 }
 
@@ -81,7 +81,7 @@ fn the_label_that_diff_asks_for_gives_a_cron_job_its_rule() {
     exit 1
     ----- stderr -----
     error: cannot allow traffic in proposal shop/deployment-api-ingress: the labels of the pods of u585vv3 are not known
-    hint: no label selects only its pods: add app.kubernetes.io/name: nightly to spec.jobTemplate.spec.template.metadata.labels of shop/cronjob/nightly and let it connect again, which gives it a rule. To protect without a rule for it: kubectl netenf promote deployment-api-ingress --protect --accept-uncovered u585vv3 -n shop --dir policies
+    hint: no label selects only its pods: add app.kubernetes.io/name: nightly to spec.jobTemplate.spec.template.metadata.labels of shop/cronjob/nightly and let it connect again, which gives it a rule. To protect without a rule for it: kubectl netenf promote deployment-api-ingress --protect --deny-uncovered u585vv3 -n shop --dir policies
     ");
     environment.write("state.yaml", state + &cron_job("app.kubernetes.io/name: nightly"));
     environment.run_ok(LEARN);
@@ -102,9 +102,9 @@ fn what_derive_adds_to_a_policy_is_a_difference() {
     environment.run_ok("promote --all --dir policies");
     environment.run_ok("diff --dir policies");
     environment.run_ok("derive -f manifests -n shop --enforcer calico --dir policies");
-    for format in ["text", "json"] {
+    for (format, reason) in [("text", "found late"), ("json", "Late")] {
         let run = environment.run(&format!("diff --dir policies -o {format}"));
-        assert!(run.code == 1 && run.stdout.contains("Late"), "{run}");
+        assert!(run.code == 1 && run.stdout.contains(reason), "{run}");
     }
 }
 

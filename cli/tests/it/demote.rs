@@ -4,7 +4,7 @@ use crate::environment::Environment;
 fn demotes_one_step_at_a_time() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
     exit 0
     ----- stdout -----
@@ -28,8 +28,8 @@ fn demotes_one_step_at_a_time() {
     insta::assert_snapshot!(environment.run("get statefulset/db --dir policies"), @"
     exit 0
     ----- stdout -----
-    NAMESPACE   NAME                     STATE      RULES   UNCOVERED     NEW   LAST-SEEN   AGE
-    shop        statefulset-db-ingress   learning   2       accepted(1)   0     3h          28h
+    NAMESPACE   NAME                     STATE      RULES   UNCOVERED         NEW   LAST-SEEN   AGE
+    shop        statefulset-db-ingress   learning   2       kept-blocked(1)   0     3h          28h
     ");
 }
 
@@ -38,7 +38,7 @@ fn demotes_one_step_at_a_time() {
 fn suggests_to_undo_each_step() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     environment.run_ok("promote deployment/api -n shop --direction ingress --dir policies");
     let run = environment.run("demote statefulset/db deployment/api -n shop --dir policies");
     insta::assert_snapshot!(run.stderr, @"
@@ -62,7 +62,7 @@ fn promoting_and_demoting_keep_the_evidence() {
 fn demotes_directly_to_a_proposal() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("demote statefulset/db --to proposal -n shop --dir policies"), @"
     exit 0
     ----- stdout -----

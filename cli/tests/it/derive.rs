@@ -116,7 +116,7 @@ fn a_hint_is_not_protected_without_consent() {
     );
     let check =
         "check -n shop --cluster-state state.yaml --from deployment/web --to statefulset/db:5432";
-    for (flags, code) in [("", 1), (" --accept-hints", 0)] {
+    for (flags, code) in [("", 1), (" --allow-hints", 0)] {
         environment.write("derived.yaml", environment.run_ok(&format!("{DERIVE}{flags}")));
         assert_eq!(environment.run(&format!("{check} -f derived.yaml")).code, code);
     }
@@ -125,7 +125,7 @@ fn a_hint_is_not_protected_without_consent() {
     let run = environment
         .run("promote deployment/web -n shop --protect --accept window,enforcer --dir policies");
     assert!(
-        run.code == 1 && run.to_string().contains("uncovered: 1 (Ambiguous db 5432/TCP"),
+        run.code == 1 && run.to_string().contains("uncovered: 1 (db 5432/TCP uncertain"),
         "{run}"
     );
     assert_eq!(environment.run(&format!("{check} --assume-protect --dir policies")).code, 1);
@@ -137,7 +137,7 @@ fn a_hint_is_not_protected_without_consent() {
     }
     environment.run_ok(STORE);
     assert_eq!(environment.run(&format!("{check} --assume-protect --dir policies")).code, 0);
-    assert!(!environment.run("diff --dir policies").stdout.contains("Ambiguous"));
+    assert!(!environment.run("diff --dir policies").stdout.contains("uncertain"));
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn a_port_without_a_client_is_not_protected_until_an_intent_decides() {
     environment.run_ok("promote --all --dir policies");
     let protect =
         "promote statefulset/db -n shop --protect --accept window,enforcer --dir policies";
-    let is_stopped = || environment.run(protect).to_string().contains("uncovered: 1 (UnknownOwner");
+    let is_stopped = || environment.run(protect).to_string().contains(" unknown owner [");
     assert!(is_stopped(), "{}", environment.run(protect));
     let intents = environment.run_ok(&format!("{DERIVE} --form intent"));
     environment.write("manifests/intents.yaml", intents.replace("# - \"8008", "- \"8008"));
@@ -278,4 +278,17 @@ fn reads_lists_and_standard_input_into_the_given_namespace() {
         let run = environment.run_with_input("derive -f - -n shop --enforcer calico", input);
         assert_eq!(run.stdout, environment.run_ok(DERIVE), "{run}");
     }
+}
+
+#[test]
+fn the_evidence_names_a_flag_only_if_the_address_is_its_value() {
+    let environment = Environment::new();
+    let container = "command: [sh, -c, 'connect --timeout=5s db.example.com:5432'], \
+                     args: ['--server=api.example.com:443']";
+    let mailer =
+        crate::map::MAILER.replace("image: mailer", &format!("image: mailer, {container}"));
+    environment.write("mailer.yaml", mailer);
+    let text = environment.run("derive -f mailer.yaml --enforcer calico --explain").stdout;
+    assert!(text.contains("command[2]") && !text.contains("--timeout"), "{text}");
+    assert!(text.contains("args[0] (--server)"), "{text}");
 }

@@ -7,27 +7,27 @@ fn shows_what_a_proposal_allows() {
     exit 1
     ----- stdout -----
     proposal shop/deployment-web-egress
-    + allow     -> kube-system/dns                         53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns                         53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api                     8080/TCP  40x  last 3h ago
-    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8x  last 5h ago  External  [c7e1eb683]
+    + allow     -> kube-system/dns                         53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns                         53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api                     8080/TCP  40 times  last 3h ago
+    ? uncovered -> external/api.example.com (3 addresses)  443/TCP   8 times  last 5h ago  external  [c7e1eb683]
         if it is needed, allow it by its name: kubectl netenf allow c7e1eb683 --name -n shop --dir policies
-    ? uncovered -> shop/statefulset/db                     9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+    ? uncovered -> shop/statefulset/db                     9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
         the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 -n shop --dir policies
     proposal shop/deployment-web-ingress
-    ? uncovered <- node/n2  8080/TCP  4x  last 8h ago  Unanswered  [c439ee66b]
-        the server never answered; if it should, allow it by an extended rule: kubectl netenf allow c439ee66b -n shop --dir policies
+    ? uncovered <- node/n2  8080/TCP  4 times  last 8h ago  never answered  [c439ee66b]
+        the server never answered; if it should, allow all nodes: kubectl netenf allow c439ee66b -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
     exit 1
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
     |---|---|---|---|---|
-    | shop/deployment-web-egress | + allow | kube-system/dns | 53/TCP | 0x  infrastructure |
-    | shop/deployment-web-egress | + allow | kube-system/dns | 53/UDP | 10x  last 5h ago  infrastructure |
-    | shop/deployment-web-egress | + allow | shop/deployment/api | 8080/TCP | 40x  last 3h ago |
-    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8x  last 5h ago  External  [c7e1eb683] |
-    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1x  last 15h ago  Unanswered  [cc51c3553] |
+    | shop/deployment-web-egress | + allow | kube-system/dns | 53/TCP | not seen  infrastructure |
+    | shop/deployment-web-egress | + allow | kube-system/dns | 53/UDP | 10 times  last 5h ago  infrastructure |
+    | shop/deployment-web-egress | + allow | shop/deployment/api | 8080/TCP | 40 times  last 3h ago |
+    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8 times  last 5h ago  external  [c7e1eb683] |
+    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1 time  last 15h ago  never answered  [cc51c3553] |
     ");
 }
 
@@ -49,7 +49,7 @@ fn json_has_times_and_ids() {
               "direction": "Ingress",
               "id": "u986z0k",
               "lastSeen": "2026-09-02T03:30:07Z",
-              "nextStep": "the server never answered; if it should, allow it by an extended rule: kubectl netenf allow u986z0k",
+              "nextStep": "the server never answered; if it should, allow all nodes: kubectl netenf allow u986z0k",
               "notes": [],
               "peer": "node/n2",
               "port": "8080/TCP",
@@ -102,10 +102,10 @@ fn yaml_is_a_unified_diff() {
     exit 1
     ----- stdout -----
     policy monitoring/statefulset-prometheus-egress
-    - allow     -> shop/deployment/api  9102/TCP  14x  last 3h ago
-      allow     -> kube-system/dns      53/TCP    0x  infrastructure
-      allow     -> kube-system/dns      53/UDP    0x  infrastructure
-    ~ allow     -> shop/deployment/api  9103/TCP  14x  last 3h ago
+    - allow     -> shop/deployment/api  9102/TCP  14 times  last 3h ago
+      allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+      allow     -> kube-system/dns      53/UDP    not seen  infrastructure
+    ~ allow     -> shop/deployment/api  9103/TCP  14 times  last 3h ago
     ");
 }
 
@@ -142,17 +142,17 @@ fn compares_the_selected_workloads_of_two_folders() {
     exit 1
     ----- stdout -----
     proposal monitoring/statefulset-prometheus-egress
-    + allow     -> kube-system/dns      53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns      53/UDP    0x  infrastructure
-    + allow     -> shop/deployment/api  9102/TCP  14x  last 3h ago
+    + allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns      53/UDP    not seen  infrastructure
+    + allow     -> shop/deployment/api  9102/TCP  14 times  last 3h ago
     ");
     insta::assert_snapshot!(environment.run("diff statefulset/prometheus -f policies --dir empty"), @"
     exit 1
     ----- stdout -----
     proposal monitoring/statefulset-prometheus-egress
-    - allow     -> kube-system/dns      53/TCP    0x  infrastructure
-    - allow     -> kube-system/dns      53/UDP    0x  infrastructure
-    - allow     -> shop/deployment/api  9102/TCP  14x  last 3h ago
+    - allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+    - allow     -> kube-system/dns      53/UDP    not seen  infrastructure
+    - allow     -> shop/deployment/api  9102/TCP  14 times  last 3h ago
     ");
 }
 
@@ -166,14 +166,14 @@ fn shows_a_changed_mode() {
         .status()
         .unwrap();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("diff statefulset/db -f old --dir policies"), @"
     exit 1
     ----- stdout -----
     policy shop/statefulset-db-ingress
-      allow     <- shop/cronjob/report  5432/TCP  4x  last 3h ago
-      allow     <- shop/deployment/api  5432/TCP  40x  last 3h ago
-      accepted  <- shop/deployment/web  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+      allow     <- shop/cronjob/report  5432/TCP  4 times  last 3h ago
+      allow     <- shop/deployment/api  5432/TCP  40 times  last 3h ago
+      blocked   <- shop/deployment/web  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
     ~ state        monitor to protect
     ");
 }
@@ -188,7 +188,7 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
-    recorded connections that would be denied: 8 of 126, listed as uncovered: 8
+    recorded connections that would be denied: 8 of 126
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     ");
@@ -271,7 +271,7 @@ fn shows_violations_with_their_ids() {
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
     let shown = environment.run("diff deployment/web --direction egress --dir policies").stdout;
     let lines: Vec<&str> = shown.lines().filter(|line| line.contains("violation")).collect();
-    insta::assert_snapshot!(lines.join("\n"), @"? violation -> shop/deployment/cache                   6379/TCP  3x  last 28m ago  NoRule  [cf3be91c9]");
+    insta::assert_snapshot!(lines.join("\n"), @"? violation -> shop/deployment/cache                   6379/TCP  3 times  last 28m ago  no rule  [cf3be91c9]");
     let id = lines[0].split('[').nth(1).unwrap().trim_end_matches(']');
     environment.run_ok(&format!("allow {id} --dir policies"));
 }
@@ -292,7 +292,7 @@ fn connectivity_compares_protecting_policies_with_all() {
     - shop/deployment/web -> shop/statefulset/db                everything
     - shop/statefulset/db -> shop/deployment/api                everything
     - shop/statefulset/db -> shop/deployment/web                everything
-    ~ nodes(n1,n2) -> shop/statefulset/db                       everything to everything (some pods)
+    ~ nodes(n1,n2) -> shop/statefulset/db                       everything to everything (some pods, such as those on the same node)
     - world(0.0.0.0/0) -> shop/statefulset/db                   everything
     ");
     insta::assert_snapshot!(diff("sts/db -n shop -o markdown"), @"
@@ -321,7 +321,7 @@ fn connectivity_compares_protecting_policies_with_all() {
       "world(0.0.0.0/0)" -> "shop/statefulset/db" [label="- everything", color=red, style=dashed];
     }
     "#);
-    environment.run_ok("promote sts/db -n shop --protect --accept-uncovered all --dir policies");
+    environment.run_ok("promote sts/db -n shop --protect --deny-uncovered all --dir policies");
     insta::assert_snapshot!(diff("sts/db -n shop --cluster-state state.yaml"), @"
     exit 1
     ----- stdout -----
@@ -419,7 +419,7 @@ fn against_traffic_applies_cluster_wide_policies() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
-    recorded connections that would be denied: 8 of 126, listed as uncovered: 8
+    recorded connections that would be denied: 8 of 126
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     ");
@@ -435,7 +435,7 @@ fn against_traffic_applies_cluster_wide_policies() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       denied-by-ClusterNetworkPolicy/guard   ujr958z
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   ujr958z
-    recorded connections that would be denied: 8 of 126, listed as uncovered: 8
+    recorded connections that would be denied: 8 of 126
     ");
     insta::assert_snapshot!(environment.run(
         "promote deployment/web -n shop --direction egress --protect --all-checks --dry-run --dir policies --cluster-state accept.yaml"
@@ -443,8 +443,8 @@ fn against_traffic_applies_cluster_wide_policies() {
     exit 1
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0                     pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 0            pass
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
@@ -474,7 +474,7 @@ fn against_traffic_ignores_proposals_that_have_a_policy() {
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP    3       no-rule   <none>
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP    2       no-rule   <none>
     shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP    3       no-rule   <none>
-    recorded connections that would be denied: 58 of 126, listed as uncovered: 0
+    recorded connections that would be denied: 58 of 126
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff -n shop --dir policies
@@ -506,12 +506,12 @@ fn ignores_only_network_policies_that_the_agent_created() {
         format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
     };
     insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58, listed as uncovered: 0  FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
-    recorded connections that would be denied: 58 of 126, listed as uncovered: 0
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58        FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
+    recorded connections that would be denied: 58 of 126
     error: not promoted: 4 checks failed (deployment-web-egress)
     ");
     insta::assert_snapshot!(traffic("foreign.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0     pass
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0         pass
     recorded connections that would be denied: 0 of 126
     warning: NetworkPolicy shop/deployment-web-egress: conflicts with the WorkloadNetworkPolicy of the same name, which does not control it: delete it or rename one of them
     ");

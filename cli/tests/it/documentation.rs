@@ -32,11 +32,15 @@ fn with_real_output(page: &str) -> String {
 
 /// Standard output and error of a command, in the order in which a terminal shows them.
 fn terminal_output(environment: &Environment, command: &str, folder: &str) -> String {
+    let silenced = command.strip_suffix(" >/dev/null");
     let arguments: Vec<&str> =
-        command.strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
+        silenced.unwrap_or(command).strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
     let file = std::fs::File::create(environment.path("../terminal")).unwrap();
     let mut process = environment.command(&arguments);
     process.env("NETENF_DIR", folder).stdout(file.try_clone().unwrap()).stderr(file);
+    if silenced.is_some() {
+        process.stdout(std::process::Stdio::null());
+    }
     let code = process.status().unwrap().code();
     let output = environment.read("../terminal");
     assert!(matches!(code, Some(0 | 1)), "{command}\n{output}");
@@ -114,7 +118,7 @@ fn lists_every_command_with_json_output() {
     let text = output_page();
     let environment = Environment::new();
     for command in crate::help::commands() {
-        let help = environment.run_ok(&format!("{command} -h"));
+        let help = environment.run_ok(&format!("{command} --help"));
         let output = help.lines().find(|line| line.contains("--output <"));
         if output.is_some() {
             assert!(text.contains(&format!("`kubectl netenf {command}")), "{command}");
@@ -147,6 +151,11 @@ fn explains_every_skip_reason() {
     let variants = variants.lines().map(str::trim).filter(|line| !line.starts_with("///"));
     let skipped: Vec<&str> = variants.filter_map(|line| line.strip_suffix(',')).collect();
     assert!(skipped.len() > 20, "{skipped:?}");
+    let words =
+        std::fs::read_to_string(repository().join("cli/src/output/skip_reason.rs")).unwrap();
+    for reason in &skipped {
+        assert!(words.contains(&format!("(\"{reason}\", ")), "{reason} has no plain words");
+    }
     let uncovered: Vec<String> =
         netenf_api::UncoveredReason::ALL.iter().map(ToString::to_string).collect();
     for reason in skipped.into_iter().chain(uncovered.iter().map(String::as_str)) {

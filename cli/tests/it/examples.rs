@@ -50,8 +50,13 @@ fn prepare(command: &str) -> Environment {
 }
 
 fn examples(environment: &Environment, command: &str) -> Vec<String> {
-    let help = environment.run_ok(&format!("{command} --help"));
-    help.lines()
+    examples_in(&environment.run_ok(&format!("{command} --help")))
+}
+
+fn examples_in(help: &str) -> Vec<String> {
+    let (_, section) = help.split_once("Examples:\n").unwrap();
+    section
+        .lines()
         .filter_map(|line| line.strip_prefix("  kubectl netenf "))
         .map(str::to_owned)
         .collect()
@@ -116,5 +121,28 @@ fn runs_the_examples_of_the_main_help_in_order() {
     let environment = Environment::new();
     for example in examples(&environment, "") {
         environment.run_ok(&example);
+    }
+}
+
+/// Without a cluster, an example for one gets as far as asking for it.
+#[test]
+fn the_short_help_of_every_command_has_an_example_for_a_cluster() {
+    let environment = Environment::new();
+    environment.write("policy.yaml", POLICY);
+    for command in help::commands() {
+        let examples = examples_in(&environment.run_ok(&format!("{command} -h")));
+        assert!(!examples.is_empty(), "{command}");
+        for example in examples {
+            let run = environment.run(&example);
+            if ["completion", "options"].contains(&command.as_str()) {
+                assert_eq!(run.code, 0, "{example}\n{run}");
+            } else if example.contains("--into") {
+                // It also works on files alone, which have no drops.
+                assert!(run.stderr.contains("no dropped connection"), "{example}\n{run}");
+            } else {
+                let asks = needs_terminal_or_cluster(&run) || run.stderr.contains("set KUBECONFIG");
+                assert!(asks, "{example}\n{run}");
+            }
+        }
     }
 }

@@ -48,7 +48,7 @@ fn explains_a_workload() {
         from   monitoring/statefulset/prometheus   5432/TCP
         from   shop/deployment/api                 5432/TCP
         from   shop/deployment/web                 5432/TCP
-        from   nodes(n1,n2)                        everything (some pods)
+        from   nodes(n1,n2)                        everything (some pods, such as those on the same node)
         from   world(203.0.113.0/25)               5000-6000/TCP
     egress  not isolated: allowed unless a rule denies it
       deny   198.51.100.0/24 or nodes zone=a   on every port   ClusterNetworkPolicy guard rule 0, Admin tier
@@ -212,7 +212,7 @@ fn rejects_unknown_workloads() {
     ----- stderr -----
     error: no folder is given, and no cluster is configured
     hint: add --dir DIR, or set NETENF_DIR or KUBECONFIG
-    hint: or give -f or --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
+    hint: or give the cluster's objects with --cluster-state, such as the output of kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml
     ");
 }
 

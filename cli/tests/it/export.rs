@@ -3,7 +3,7 @@ use crate::environment::Environment;
 fn with_protecting_policy() -> Environment {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     environment.run_ok("promote deployment/api -n shop --dir policies");
     environment
 }
@@ -121,14 +121,14 @@ fn writes_a_file_per_object_and_a_kustomization() {
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     warning: shop/deployment-web-egress fails the preflight
-      uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])
-      recorded connections that would be denied: 8, listed as uncovered: 8
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
+      uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])
+      recorded connections that would be denied: 8, all of them listed as uncovered
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
     warning: shop/deployment-web-ingress fails the preflight
       no rules: everything would be denied
-      uncovered: 1 (Unanswered n2 8080/TCP [u986z0k])
+      uncovered: 1 (n2 8080/TCP never answered [u986z0k])
     5 objects and kustomization.yaml written to deploy
     ");
     insta::assert_snapshot!(exported_files(&environment), @"
@@ -457,8 +457,7 @@ fn recognizes_exported_policies_in_the_cluster() {
     for (name, text) in [("new.yaml", exported.clone()), ("old.yaml", exported.replace(label, ""))]
     {
         environment.write(name, text);
-        let line =
-            "promote deployment/api --protect --dry-run --accept-uncovered all --dir policies";
+        let line = "promote deployment/api --protect --dry-run --deny-uncovered all --dir policies";
         let without = environment.run(line);
         let with = environment.run(&format!("{line} --cluster-state {name}"));
         assert!(!with.stderr.contains("conflict"), "{with}");

@@ -197,7 +197,7 @@ fn an_invalid_rule_is_not_promoted() {
 fn another_enforcer_fails_the_preflight_and_the_export() {
     let environment = learned("calico-node", &cilium_recording::flows(), "--external names");
     let run =
-        environment.run(&format!("{PROTECT} --accept-uncovered all --accept enforcer,traffic,dns"));
+        environment.run(&format!("{PROTECT} --deny-uncovered all --accept enforcer,traffic,dns"));
     assert_eq!(run.code, 1, "{run}");
     for part in
         ["rules that Calico cannot enforce: 3", "api.example.com, seen at 203.0.113.7", "--cidr"]
@@ -216,7 +216,7 @@ fn a_second_enforcer_would_deny_what_only_the_first_allows() {
     let environment = learned("cilium", &cilium_recording::flows(), "--external names");
     let both = [cilium_recording::state("cilium"), cilium_recording::state("calico-node")];
     environment.write("state.yaml", both.join("\n---\n"));
-    let run = environment.run(&format!("{PROTECT} --accept-uncovered all"));
+    let run = environment.run(&format!("{PROTECT} --deny-uncovered all"));
     assert!(run.code == 1 && run.stdout.contains("cannot enforce: 3"), "{run}");
 }
 

@@ -21,17 +21,43 @@ fn every_visible_command_is_in_exactly_one_group() {
 fn short_texts_follow_the_conventions_of_kubectl() {
     let environment = Environment::new();
     for command in commands() {
-        let help = environment.run_ok(&format!("{command} -h"));
+        let help = environment.run_ok(&format!("{command} --help"));
         let short = help.lines().next().unwrap();
         assert!(short.chars().next().unwrap().is_uppercase(), "{command}: {short}");
         assert!(!short.ends_with('.'), "{command}: {short}");
-        let flags = help.lines().filter(|line| line.trim_start().starts_with('-'));
-        let texts = flags.filter_map(|line| line.trim_start().split_once("  "));
-        for (flag, text) in texts {
-            let text = text.trim();
-            let first = text.chars().next().unwrap();
-            assert!(!first.is_lowercase(), "{command} {flag}: {text}");
-            assert!(!text.ends_with('.'), "{command} {flag}: {text}");
+    }
+    let reference = environment.run_ok("reference");
+    for (flag, text) in reference.lines().filter_map(|line| line.split_once("`: ")) {
+        assert!(!text.starts_with(char::is_lowercase) && !text.ends_with('.'), "{flag}: {text}");
+    }
+}
+
+#[test]
+fn the_short_help_fits_a_screen() {
+    let environment = Environment::new();
+    let main = environment.run_ok("-h");
+    let mut all = vec![main.clone()];
+    for command in commands() {
+        assert!(main.split([' ', ',', '\n']).any(|word| word == command), "{command}");
+        all.push(environment.run_ok(&format!("{command} -h")));
+    }
+    for help in &all {
+        assert!(help.lines().count() <= 24, "{help}");
+        assert!(help.lines().all(|line| line.chars().count() <= 80), "{help}");
+    }
+    insta::assert_snapshot!("short", all.join("-----\n"));
+}
+
+#[test]
+fn the_long_help_has_all_flags() {
+    let environment = Environment::new();
+    let reference = environment.run_ok("reference");
+    for section in reference.split("\n## ").skip(1) {
+        let command = section.lines().next().unwrap();
+        let help = environment.run_ok(&format!("{command} --help"));
+        let names = section.lines().filter_map(|line| line.strip_prefix("- `")?.split('`').next());
+        for flag in names.flat_map(|name| name.split([' ', '['])) {
+            assert!(!flag.starts_with("--") || help.contains(flag), "{command} {flag}");
         }
     }
 }
@@ -58,6 +84,8 @@ fn shows_the_help_without_a_command() {
 #[case("promote --all", "--gitops out", "--output-dir out")]
 #[case("learn --input-file flows.jsonl -o yaml", "--max-rules 1", "--max-peers 1")]
 #[case("learn --input-file flows.jsonl --dry-run", "--compat kindnet", "--enforcer kindnet")]
+#[case("promote sts/db -n shop --protect", "--accept-uncovered all", "--deny-uncovered all")]
+#[case("derive -f state.yaml --enforcer calico", "--accept-hints", "--allow-hints")]
 #[case("diff", "--filename policies", "--base policies")]
 #[case("diff --cluster-state state.yaml", "--filename state.yaml", "--draft state.yaml")]
 fn an_earlier_spelling_is_hidden_and_does_the_same(
@@ -74,4 +102,15 @@ fn an_earlier_spelling_is_hidden_and_does_the_same(
         [old, new].map(|flag| help.contains(flag.split(' ').next().unwrap())),
         [false, true]
     );
+}
+
+#[test]
+fn the_check_for_new_rules_has_its_earlier_name_too() {
+    let environment = Environment::with_proposals();
+    let protect = "promote deploy/api -n shop --protect --quiet-period 9d --dry-run --dir policies";
+    let failed = environment.run(protect);
+    assert!(failed.code == 1 && failed.stdout.contains("--accept new-rules"), "{failed}");
+    for name in ["new-rules", "quiet"] {
+        environment.run_ok(&format!("{protect} --accept {name}"));
+    }
 }

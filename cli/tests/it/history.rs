@@ -111,7 +111,7 @@ fn rollback_needs_one_object_and_an_existing_revision() {
 fn rollback_never_returns_to_protect() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     environment.run_ok("demote statefulset/db -n shop --dir policies");
     insta::assert_snapshot!(environment.run("rollback statefulset/db -n shop --dir policies"), @"
     exit 0
@@ -143,7 +143,7 @@ fn rollback_of_a_protecting_policy_reports_what_is_now_denied() {
     let environment = Environment::with_proposals();
     let id = environment.uncovered_id("deployment-web-egress", "External");
     let web = "deployment-web-egress -n shop --dir policies";
-    environment.run_ok(&format!("promote {web} --protect --accept-uncovered all"));
+    environment.run_ok(&format!("promote {web} --protect --deny-uncovered all"));
     environment.run_ok(&format!("allow {id} --any --dir policies"));
     let run = environment.run(&format!("rollback {web} --dry-run"));
     // One for each address family.

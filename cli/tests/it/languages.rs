@@ -128,7 +128,7 @@ fn preflight(policies: &str) -> String {
     environment.write("policies.yaml", policies);
     let promote = "promote deployment-api-ingress -n shop --dir policies --protect --dry-run --accept window,quiet";
     let run = environment.run(&format!(
-        "{promote} --accept-uncovered all --cluster-state state.yaml --cluster-state policies.yaml"
+        "{promote} --deny-uncovered all --cluster-state state.yaml --cluster-state policies.yaml"
     ));
     run.to_string()
 }

@@ -144,8 +144,8 @@ fn prints_proposals_without_a_folder() {
       lastNewRule: "2026-09-01T08:00:05Z"
     ----- stderr -----
     389 flows received: 88 learned, 3 uncovered, 298 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 148 OutOfScope, 130 Reply, 12 NotSubject, 7 NodeLocal, 1 Denied
-    1 proposal, 1 uncovered item
+    skipped: of workloads that are not selected (148), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 1 undecided rule
     "#);
     assert_eq!(environment.files("."), before);
 }
@@ -164,9 +164,9 @@ fn lists_the_changes_in_a_folder() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-db-ingress created
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 130 Reply, 7 NodeLocal, 1 Denied
-    6 proposals, 4 uncovered items
-    seen, but without a proposal: 1 UnknownOwner
+    skipped: replies (130), from the pod's own node (7), denied by a policy (1)
+    6 proposals, 4 undecided rules
+    seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");
     let files: Vec<String> = environment.files("policies").into_keys().collect();
@@ -207,10 +207,10 @@ fn learning_again_adds_counts_until_fresh() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-db-ingress updated
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 130 Reply, 7 NodeLocal, 1 Denied
-    6 proposals, 4 uncovered items
+    skipped: replies (130), from the pod's own node (7), denied by a policy (1)
+    6 proposals, 4 undecided rules
     warning: flows from 2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z were learned before; if these are the same, they are counted twice (--fresh starts over)
-    seen, but without a proposal: 1 UnknownOwner
+    seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");
     let received = || {
@@ -283,9 +283,9 @@ fn json_counts_add_up_to_received() {
     }
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 130 Reply, 7 NodeLocal, 1 Denied
-    6 proposals, 4 uncovered items
-    seen, but without a proposal: 1 UnknownOwner
+    skipped: replies (130), from the pod's own node (7), denied by a policy (1)
+    6 proposals, 4 undecided rules
+    seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     "#);
     let counts: serde_json::Value = serde_json::from_str(&run.stdout).unwrap();
@@ -308,8 +308,8 @@ fn prints_the_same_names_as_get() {
     workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-prometheus-egress
     ----- stderr -----
     389 flows received: 28 learned, 0 uncovered, 361 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 211 OutOfScope, 130 Reply, 12 NotSubject, 7 NodeLocal, 1 Denied
-    1 proposal, 0 uncovered items
+    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 0 undecided rules
     ");
 }
 
@@ -323,8 +323,8 @@ fn a_dry_run_writes_nothing() {
     workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-prometheus-egress created (dry run)
     ----- stderr -----
     389 flows received: 28 learned, 0 uncovered, 361 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 211 OutOfScope, 130 Reply, 12 NotSubject, 7 NodeLocal, 1 Denied
-    1 proposal, 0 uncovered items
+    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 0 undecided rules
     ");
     assert_eq!(environment.files("."), before, "not even the folder");
     assert!(!environment.path("new").exists());
@@ -339,8 +339,8 @@ fn a_dry_run_writes_nothing() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress updated (dry run)
     ----- stderr -----
     18 flows received: 12 learned, 0 uncovered, 6 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
-    3 proposals, 0 uncovered items
+    skipped: replies (6)
+    3 proposals, 0 undecided rules
     ");
     assert_eq!(environment.files("policies"), before);
 }
@@ -384,8 +384,8 @@ fn reports_that_the_dns_of_the_cluster_gets_no_ingress_policy() {
     exit 0
     ----- stderr -----
     389 flows received: 0 learned, 0 uncovered, 389 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 199 OutOfScope, 130 Reply, 40 ClusterDns, 12 NotSubject, 7 NodeLocal, 1 Denied
-    0 proposals, 0 uncovered items
+    skipped: of workloads that are not selected (199), replies (130), to the cluster's DNS (40), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
+    0 proposals, 0 undecided rules
     hint: the cluster's DNS gets no ingress policy, since every workload needs it
     ");
 }
@@ -397,8 +397,8 @@ fn reports_that_no_selected_workload_was_seen() {
     exit 0
     ----- stderr -----
     389 flows received: 0 learned, 0 uncovered, 389 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 239 OutOfScope, 130 Reply, 12 NotSubject, 7 NodeLocal, 1 Denied
-    0 proposals, 0 uncovered items
+    skipped: of workloads that are not selected (239), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
+    0 proposals, 0 undecided rules
     hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload
     ");
 }
@@ -418,13 +418,13 @@ fn external_addresses_become_rules_when_asked() {
     exit 1
     ----- stdout -----
     proposal shop/deployment-web-egress
-    + allow     -> 203.0.113.7/32       443/TCP   3x  last 8h ago
-    + allow     -> 203.0.113.8/32       443/TCP   2x  last 12h ago
-    + allow     -> 203.0.113.9/32       443/TCP   3x  last 5h ago
-    + allow     -> kube-system/dns      53/TCP    0x  infrastructure
-    + allow     -> kube-system/dns      53/UDP    10x  last 5h ago  infrastructure
-    + allow     -> shop/deployment/api  8080/TCP  40x  last 3h ago
-    ? uncovered -> shop/statefulset/db  9999/TCP  1x  last 15h ago  Unanswered  [cc51c3553]
+    + allow     -> 203.0.113.7/32       443/TCP   3 times  last 8h ago
+    + allow     -> 203.0.113.8/32       443/TCP   2 times  last 12h ago
+    + allow     -> 203.0.113.9/32       443/TCP   3 times  last 5h ago
+    + allow     -> kube-system/dns      53/TCP    not seen  infrastructure
+    + allow     -> kube-system/dns      53/UDP    10 times  last 5h ago  infrastructure
+    + allow     -> shop/deployment/api  8080/TCP  40 times  last 3h ago
+    ? uncovered -> shop/statefulset/db  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
         the server never answered; if it should, allow the pods: kubectl netenf allow cc51c3553 --dir policies
     ");
 }
@@ -442,8 +442,8 @@ fn a_promoted_workload_gets_violations_instead_of_rules() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress has violations
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
-    2 proposals, 1 policy, 0 uncovered items
+    skipped: replies (6)
+    2 proposals, 1 policy, 0 undecided rules
     ");
     insta::assert_snapshot!(environment.run("get -n shop -o wide --dir policies"), @"
     exit 0
@@ -512,4 +512,10 @@ fn reports_missing_owners_with_the_command_to_get_them() {
     assert!(suggested.is_none_or(|line| !line.contains("ReplicaSet")), "{run}");
     let run = environment.run("learn --input-file flows.jsonl --cluster-state state.yaml");
     assert!(!run.stderr.contains("lacks the owners"), "{run}");
+}
+
+#[test]
+fn a_recording_of_denials_points_to_violations() {
+    let run = Environment::of_whole_demo().run("learn --input-file dropped.jsonl");
+    assert!(run.stderr.contains("hint: denied connections get no rule"), "{run}");
 }

@@ -56,9 +56,9 @@ fn pods_that_are_gone_give_the_same_rule_as_without_objects() {
 #[test]
 fn the_pod_identity_agent_is_on_the_node() {
     let environment = learn("pod-identity", "--cluster-state pod-identity.yaml");
-    let parts = ["node/169.254.170.23", "allow it by an extended rule"];
+    let parts = ["node/169.254.170.23", "allow the node of each pod"];
     let diff = assert_output(&environment, "diff -A", &parts);
-    assert!(!diff.contains("LinkLocal"), "{diff}");
+    assert!(!diff.contains("link-local  "), "{diff}");
     let id = environment.uncovered_id("deployment-web-egress", "Node");
     let by_address = format!("allow {id} --addresses -A");
     assert_output(&environment, &by_address, &["does not match nodes by address"]);
@@ -100,13 +100,13 @@ fn the_deployments_of_an_operator_are_workloads() {
 fn the_gateway_of_cilium_is_no_node() {
     let environment = learn("gateway", "--cluster-state gateway.yaml");
     let diff =
-        assert_output(&environment, "diff -A", &["entity/ingress", "allow it by an extended rule"]);
+        assert_output(&environment, "diff -A", &["entity/ingress", "allow the ingress proxy"]);
     assert!(!diff.contains("remote-node"), "{diff}");
     let id = environment.uncovered_id("deployment-web-ingress", "NoSelector");
     assert_output(
         &environment,
         &format!("allow {id} --any -A"),
-        &["exit 1", "writes an extended rule"],
+        &["exit 1", "allow it without a flag"],
     );
 }
 

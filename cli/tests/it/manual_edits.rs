@@ -118,7 +118,7 @@ fn flows_that_no_rule_can_express_prevent_protecting() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress updated
     ----- stderr -----
     2 flows received: 0 learned, 2 uncovered, 0 skipped, 0 violating, 0 errors; 0 lost by the source
-    1 proposal, 1 policy, 4 uncovered items
+    1 proposal, 1 policy, 4 undecided rules
     ");
     let reasons = || {
         let uncovered = object(&environment)["status"]["uncovered"].clone();
@@ -159,7 +159,7 @@ fn invalid_kubernetes_names_get_no_proposal() {
             let run = environment.run(&format!("learn --input-file odd.jsonl -o name{store}"));
             assert!(run.stdout.contains("deployment-api-ingress"), "{what}: {run}");
             assert!(!run.stdout.contains("egress"), "{what}: {run}");
-            assert!(run.stderr.contains("1 UnknownOwner"), "{what}: {run}");
+            assert!(run.stderr.contains("without a proposal: "), "{what}: {run}");
         }
     }
 }
@@ -207,7 +207,7 @@ fn uncovered_items_beside_a_hand_written_policy_count_once(#[case] rules: Value)
     let environment = Environment::with_proposals();
     let uncovered = || {
         let report = environment.run(DEMO).stderr;
-        let totals = report.lines().find(|line| line.contains(" uncovered item")).unwrap();
+        let totals = report.lines().find(|line| line.contains(" undecided rule")).unwrap();
         totals.rsplit(", ").next().unwrap().to_owned()
     };
     let expected = uncovered();

@@ -63,10 +63,10 @@ fn the_tree_shows_the_peers_of_each_workload() {
     ├─ deployment-web-egress (stable)
     │  ├─ -> kube-system/dns  53/TCP, 53/UDP
     │  ├─ -> shop/deployment/api  8080/TCP
-    │  ├─ -> external/api.example.com  uncovered: External [ujr958z]
-    │  └─ -> shop/statefulset/db  uncovered: Unanswered [uv1v9c5]
+    │  ├─ -> external/api.example.com  uncovered: external [ujr958z]
+    │  └─ -> shop/statefulset/db  uncovered: never answered [uv1v9c5]
     └─ deployment-web-ingress (learning)
-       └─ <- node/n2  uncovered: Unanswered [u986z0k]
+       └─ <- node/n2  uncovered: never answered [u986z0k]
     ");
     insta::assert_snapshot!(tree("--from deploy/api --to shop/sts/db"), @"
     shop/deployment/api

@@ -187,7 +187,7 @@ fn connections_of_unknown_pods_are_named() {
         "promote sts/db -n shop --protect --dry-run --cluster-state state.yaml --dir policies",
     );
     assert!(
-        run.stdout.contains("- shop/deployment/web -> external/10.244.2.201 9000/TCP 3x"),
+        run.stdout.contains("- shop/deployment/web -> external/10.244.2.201 9000/TCP, 3 times"),
         "{run}"
     );
 }
@@ -208,20 +208,20 @@ fn the_summary_has_each_result_once() {
       hint: if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen
     PREFLIGHT  FAIL      no rules: everything would be denied
       in deployment-web-ingress
-      hint: learn longer, allow uncovered items, or accept with --deny-all
-    PREFLIGHT  FAIL      recorded connections that would be denied: 8, listed as uncovered: 8
+      hint: learn longer, allow what is uncovered, or deny everything with --deny-all
+    PREFLIGHT  FAIL      recorded connections that would be denied: 8, all of them listed as uncovered
       in deployment-web-egress
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
-      hint: allow or accept what is listed as uncovered
-    PREFLIGHT  FAIL      uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
+      hint: allow what is listed as uncovered, or keep it blocked
+    PREFLIGHT  FAIL      uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])
       in deployment-web-egress
-    PREFLIGHT  FAIL      uncovered: 1 (Unanswered n2 8080/TCP [u986z0k])
+    PREFLIGHT  FAIL      uncovered: 1 (n2 8080/TCP never answered [u986z0k])
       in deployment-web-ingress
-    PREFLIGHT  FAIL      uncovered: 1 (Unanswered web 9999/TCP [ugjtth2])
+    PREFLIGHT  FAIL      uncovered: 1 (web 9999/TCP never answered [ugjtth2])
       in statefulset-db-ingress
-      hint: allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all
+      hint: allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all
     PREFLIGHT  FAIL      window 25h < 30h
       in deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress
       hint: record longer, or accept with --accept window

@@ -39,7 +39,7 @@ fn reports_policies_that_are_already_in_the_mode() {
     ");
     assert_eq!(environment.files("policies/shop"), before);
     environment
-        .run_ok("promote statefulset/db -n shop --protect --accept-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --dir policies"), @"
     exit 0
     ----- stderr -----
@@ -68,54 +68,54 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     insta::assert_snapshot!(environment.run(PROTECT), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h >= 24h            pass
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 0  pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (External api.example.com 443/TCP [ujr958z], Unanswered db 9999/TCP [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or accept that they are denied with --accept-uncovered ID,… or all)
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  FAIL  (allow or accept what is listed as uncovered)
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x
+    PREFLIGHT  deployment-web-egress  window 25h >= 24h                     pass
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 0  pass
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  FAIL  (allow what is listed as uncovered, or keep it blocked)
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed               pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                        pass
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     error: not promoted: 2 checks failed (deployment-web-egress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
-    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept-uncovered all")), @"
+    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --deny-uncovered all")), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                              FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                   FAIL  (wait until no new rules appear, or accept with --accept quiet)
-    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
-      - External api.example.com 443/TCP [ujr958z]
-      - Unanswered db 9999/TCP [uv1v9c5]
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                                  FAIL  (record longer, or accept with --accept window)
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              FAIL  (wait until no new rules appear, or accept with --accept new-rules)
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+      - api.example.com 443/TCP external [ujr958z]
+      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                    pass
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     error: not promoted: 2 checks failed (deployment-web-egress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     assert_eq!(environment.files("policies/shop"), before, "nothing is changed");
-    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --accept-uncovered all")), @"
+    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --deny-uncovered all")), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                              accepted
-    PREFLIGHT  deployment-web-egress  new rules in the last 2d: 1                   accepted
-    PREFLIGHT  deployment-web-egress  uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
-      - External api.example.com 443/TCP [ujr958z]
-      - Unanswered db 9999/TCP [uv1v9c5]
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, listed as uncovered: 8  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                                  accepted
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              accepted
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+      - api.example.com 443/TCP external [ujr958z]
+      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                    pass
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (protect)
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
@@ -128,34 +128,37 @@ fn accepts_uncovered_items_by_id() {
     let environment = Environment::with_proposals();
     let external = environment.uncovered_id("deployment-web-egress", "External");
     let unanswered = environment.uncovered_id("deployment-web-egress", "Unanswered");
-    let run = environment.run(&format!("{PROTECT} --accept-uncovered {external}"));
-    assert!(run.code == 1 && run.stdout.contains("uncovered: 1 (Unanswered"), "{run}");
-    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --accept-uncovered zzz")), @r#"
+    let run = environment.run(&format!("{PROTECT} --deny-uncovered {external}"));
+    assert!(
+        run.code == 1 && run.stdout.contains("uncovered: 1 (db 9999/TCP never answered"),
+        "{run}"
+    );
+    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --deny-uncovered zzz")), @r#"
     exit 1
     ----- stderr -----
-    error: the selected policies have no uncovered item with the id "zzz"
+    error: the selected policies have no uncovered connection with the id "zzz"
     hint: kubectl netenf diff -n shop --dir policies shows the ids
     "#);
-    let run = environment.run(&format!("{PROTECT} --accept-uncovered {external},{unanswered}"));
+    let run = environment.run(&format!("{PROTECT} --deny-uncovered {external},{unanswered}"));
     assert_eq!(run.code, 0, "{run}");
 }
 
 #[test]
 fn keeps_showing_accepted_items() {
     let environment = Environment::with_proposals();
-    environment.run_ok(&format!("{PROTECT} --accept-uncovered all"));
+    environment.run_ok(&format!("{PROTECT} --deny-uncovered all"));
     let shown = |line: &str| environment.run(&format!("{line} --dir policies")).stdout;
     let get = "get deployment-web-egress -n shop";
-    assert!(shown(get).contains(" accepted(2) "), "{}", shown(get));
+    assert!(shown(get).contains(" kept-blocked(2) "), "{}", shown(get));
     environment
         .run_ok("demote deployment/web --direction egress --to proposal -n shop --dir policies");
-    assert!(shown(get).contains(" accepted(2) "), "{}", shown(get));
+    assert!(shown(get).contains(" kept-blocked(2) "), "{}", shown(get));
     let diff = shown("diff deployment-web-egress -n shop");
-    let accepted = diff.lines().filter(|line| line.starts_with("  accepted  -> "));
+    let accepted = diff.lines().filter(|line| line.starts_with("  blocked   -> "));
     assert_eq!(accepted.count(), 2, "{diff}");
     environment
         .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --fresh --dir policies");
-    assert!(shown(get).contains(" accepted(2) "), "{}", shown(get));
+    assert!(shown(get).contains(" kept-blocked(2) "), "{}", shown(get));
 }
 
 #[test]
@@ -198,7 +201,7 @@ fn json_has_the_preflight() {
               "details": [],
               "hint": null,
               "item": "quiet",
-              "message": "new rules in the last 1h: 0",
+              "message": "new rules in the last recorded 1h: 0",
               "result": "pass"
             },
             {
@@ -247,7 +250,7 @@ fn a_dry_run_writes_nothing() {
     exit 0
     ----- stdout -----
     PREFLIGHT  statefulset-prometheus-egress  window 25h >= 24h                             pass
-    PREFLIGHT  statefulset-prometheus-egress  new rules in the last 1h: 0                   pass
+    PREFLIGHT  statefulset-prometheus-egress  new rules in the last recorded 1h: 0          pass
     PREFLIGHT  statefulset-prometheus-egress  uncovered: 0                                  pass
     PREFLIGHT  statefulset-prometheus-egress  recorded connections that would be denied: 0  pass
     PREFLIGHT  statefulset-prometheus-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
@@ -288,7 +291,7 @@ fn time_without_a_recording_does_not_count() {
     });
     insta::assert_snapshot!(outputs[0], @"
     PREFLIGHT  deployment-web-egress  window 14s < 24h, not counting 23h without any flow        FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last 1h: 1                                FAIL  (wait until no new rules appear, or accept with --accept quiet)
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 1                       FAIL  (wait until no new rules appear, or accept with --accept new-rules)
     window      14s (2026-09-01T08:00:00Z to 2026-09-02T08:00:07Z, 23h without any flow)
     ");
     assert!(outputs.iter().all(|one| *one == outputs[0]), "{outputs:#?}");
@@ -336,42 +339,42 @@ fn a_copied_proposal_has_no_evidence_of_its_own() {
 fn one_failed_preflight_prevents_all_changes() {
     let environment = Environment::with_proposals();
     let before = environment.files("policies/shop");
-    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --accept-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --deny-uncovered all --dir policies"), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress   window 25h >= 24h                             pass
-    PREFLIGHT  deployment-web-egress   new rules in the last 1h: 0                   pass
-    PREFLIGHT  deployment-web-egress   uncovered: 0, accepted: 2 (ujr958z, uv1v9c5)  accepted
-      - External api.example.com 443/TCP [ujr958z]
-      - Unanswered db 9999/TCP [uv1v9c5]
-    PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, listed as uncovered: 8  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP 3x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP 2x [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP 3x [ujr958z]
+    PREFLIGHT  deployment-web-egress   window 25h >= 24h                                 pass
+    PREFLIGHT  deployment-web-egress   new rules in the last recorded 1h: 0              pass
+    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+      - api.example.com 443/TCP external [ujr958z]
+      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, all of them listed as uncovered  accepted
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
     PREFLIGHT  deployment-web-egress   enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress   DNS is allowed                                pass
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
-    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                   pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)           accepted
-      - Unanswered n2 8080/TCP [u986z0k]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
+    PREFLIGHT  deployment-web-egress   DNS is allowed                                    pass
+    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                 pass
+    PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0              pass
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)           accepted
+      - n2 8080/TCP never answered [u986z0k]
+    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0      pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1        warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
+    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1            warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
       - shop/deployment/cache has no pod, and was not seen in the window
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied          FAIL  (learn longer, allow uncovered items, or accept with --deny-all)
+    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied              FAIL  (learn longer, allow what is uncovered, or deny everything with --deny-all)
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     error: not promoted: 1 check failed (deployment-web-ingress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     assert_eq!(environment.files("policies/shop"), before);
-    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --all-checks --deny-all --accept-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --all-checks --deny-all --deny-uncovered all --dir policies"), @"
     exit 0
     ----- stdout -----
     PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
-    PREFLIGHT  deployment-web-ingress  new rules in the last 1h: 0                   pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, accepted: 1 (u986z0k)           accepted
-      - Unanswered n2 8080/TCP [u986z0k]
+    PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0          pass
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)       accepted
+      - n2 8080/TCP never answered [u986z0k]
     PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1        warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
@@ -458,15 +461,15 @@ fn requires_a_workload_or_all() {
     error: the following required arguments were not provided:
       --protect
 
-    Usage: kubectl netenf promote --protect --accept <ITEM> --dir <DIR> <WORKLOAD>...
+    Usage: kubectl netenf promote --protect --accept <CHECK> --dir <DIR> <WORKLOAD>...
 
     For more information, try '--help'.
     ");
     insta::assert_snapshot!(environment.run("promote deployment/web --protect --accept uncovered --dir policies"), @"
     exit 2
     ----- stderr -----
-    error: invalid value 'uncovered' for '--accept <ITEM>'
-      [possible values: window, quiet, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients, unread]
+    error: invalid value 'uncovered' for '--accept <CHECK>'
+      [possible values: window, new-rules, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients, unread]
 
       tip: a similar value exists: 'unverified'
 
@@ -518,10 +521,10 @@ fn selectors_must_match_the_present_pods() {
     exit 1
     ----- stdout -----
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
-    PREFLIGHT  statefulset-web-egress  new rules in the last 1h: 1                     accepted
+    PREFLIGHT  statefulset-web-egress  new rules in the last recorded 1h: 1            accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1, listed as uncovered: 0  FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress --cluster-state shared.yaml -n shop --dir policies lists them; accept with --accept traffic)
-      - shop/worker -> shop/cache 6379/TCP 1x
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1    FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress --cluster-state shared.yaml -n shop --dir policies lists them; accept with --accept traffic)
+      - shop/worker -> shop/cache 6379/TCP, 1 time
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
     PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)
@@ -542,7 +545,7 @@ const PROTECT_SHARED: &str = "promote --protect --accept window,quiet,dns -n sho
 fn the_preflight_ignores_what_monitoring_policies_allow() {
     let environment = with_shared_labels();
     let run = environment.run(&format!("{PROTECT_SHARED} statefulset-web-egress"));
-    let denied = "recorded connections that would be denied: 1, listed as uncovered: 0";
+    let denied = "recorded connections that would be denied: 1\n";
     assert!(run.code == 1 && run.stdout.contains(denied), "{run}");
     let hint = "hint: promote statefulset-worker-egress -n shop together with it, which allows some of them; ";
     assert!(run.stdout.contains(hint), "{run}");
@@ -599,9 +602,9 @@ fn the_undo_of_both_steps_at_once_leads_back_to_a_proposal() {
     let states = || environment.run_ok("get --dir policies --no-headers");
     let before = states();
     for line in [
-        "promote --all --protect --deny-all --accept-uncovered all --dir policies",
+        "promote --all --protect --deny-all --deny-uncovered all --dir policies",
         "promote deployment/api -n shop --dir policies",
-        "promote deployment/web -n shop --direction ingress --protect --deny-all --accept-uncovered all --dir policies",
+        "promote deployment/web -n shop --direction ingress --protect --deny-all --deny-uncovered all --dir policies",
     ] {
         let commands = undo(line);
         assert_ne!(states(), before, "{line}");
@@ -704,7 +707,7 @@ fn the_preflight_knows_the_network_plugin_from_learning() {
     environment.run_ok("learn --input-file api.jsonl --cluster-state state.yaml --cluster-state cilium.yaml --dir policies");
     let id = environment.uncovered_id("deployment-web-egress", "ApiServer");
     environment.run_ok(&format!("allow {id} --addresses --dir policies"));
-    let promote = "promote deployment/web --direction egress --protect --accept window,quiet --accept-uncovered all --dir policies --dry-run -o json";
+    let promote = "promote deployment/web --direction egress --protect --accept window,quiet --deny-uncovered all --dir policies --dry-run -o json";
     let check = |line: &str, name: &str| {
         let run = environment.run(line);
         let plan: Value = serde_json::from_str(&run.stdout).unwrap();
@@ -741,7 +744,7 @@ fn an_acknowledged_violation_is_accepted() {
     accepted.sort_unstable();
     known.sort_unstable();
     assert_eq!(accepted, known);
-    let run = environment.run("promote --all --protect --accept window,quiet,dns --accept-uncovered all --deny-all --dir policies --dry-run");
+    let run = environment.run("promote --all --protect --accept window,quiet,dns --deny-uncovered all --deny-all --dir policies --dry-run");
     assert!(!run.stdout.contains("FAIL"), "{run}");
     assert!(run.stdout.contains("would be denied"), "{run}");
 }

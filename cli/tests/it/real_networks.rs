@@ -6,7 +6,7 @@ use crate::environment::Environment;
 use crate::learning_reports::assert_output;
 
 const PROTECT: &str = "promote --protect --accept window,quiet --cluster-state state.gz";
-const FORCE: &str = "--deny-all --accept-uncovered all --accept declared,traffic";
+const FORCE: &str = "--deny-all --deny-uncovered all --accept declared,traffic";
 const VIOLATIONS: &str = "violations -A --input-file denied.gz --cluster-state state.gz";
 
 fn learn(network: &str) -> Environment {
@@ -54,7 +54,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 #[case::open_in_many_windows(
     "calico",
     "diff shop/deploy/cache",
-    "consumer 5672/TCP 1x",
+    "consumer 5672/TCP 1 time",
     "Unanswered"
 )]
 #[case::own_namespace("calico", "get -A", "shop", "calico-system")]
@@ -86,7 +86,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 #[case::open_connection(
     "istio",
     "diff shop/sts/db",
-    "allow <- cluster.local/ns/ops/sa/reports 5432/TCP 1x",
+    "allow <- cluster.local/ns/ops/sa/reports 5432/TCP 1 time",
     "? uncovered"
 )]
 fn proposals_fit_the_network(

@@ -23,45 +23,45 @@ fn environment() -> Environment {
 #[rstest]
 #[case::ztunnel_text(
     "ztunnel-default.log --cluster-state ztunnel-pods.yaml",
-    &["+ allow <- cluster.local/ns/shop/sa/web 8080/TCP 1x"]
+    &["+ allow <- cluster.local/ns/shop/sa/web 8080/TCP 1 time"]
 )]
-#[case::utf16("flows-utf16.jsonl", &["+ allow <- shop/deployment/front 8080/TCP 1x", "+ allow -> shop/deployment/back 8080/TCP 1x"])]
+#[case::utf16("flows-utf16.jsonl", &["+ allow <- shop/deployment/front 8080/TCP 1 time", "+ allow -> shop/deployment/back 8080/TCP 1 time"])]
 #[case::dns_cache_on_each_node("nodelocal-dns.jsonl", &[
-    "+ allow -> 169.254.20.10/32 53/TCP 0x",
-    "+ allow -> 169.254.20.10/32 53/UDP 1x",
-    "+ allow -> dns/10.96.0.10 53/TCP 0x",
-    "+ allow -> dns/10.96.0.10 53/UDP 1x",
-    "+ allow -> kube-system/dns 53/TCP 0x",
-    "+ allow -> kube-system/dns 53/UDP 0x",
-    "+ allow -> shop/statefulset/db 5432/TCP 1x",
-    "+ allow <- shop/deployment/web 5432/TCP 1x",
+    "+ allow -> 169.254.20.10/32 53/TCP not seen",
+    "+ allow -> 169.254.20.10/32 53/UDP 1 time",
+    "+ allow -> dns/10.96.0.10 53/TCP not seen",
+    "+ allow -> dns/10.96.0.10 53/UDP 1 time",
+    "+ allow -> kube-system/dns 53/TCP not seen",
+    "+ allow -> kube-system/dns 53/UDP not seen",
+    "+ allow -> shop/statefulset/db 5432/TCP 1 time",
+    "+ allow <- shop/deployment/web 5432/TCP 1 time",
 ])]
 #[case::answer_of_a_dns_proxy("l7-answer.jsonl", &[
-    "+ allow <- shop/deployment/front 8080/TCP 1x",
-    "+ allow -> kube-system/dns 53/TCP 0x",
-    "+ allow -> kube-system/dns 53/UDP 0x",
-    "+ allow -> shop/deployment/back 8080/TCP 1x",
+    "+ allow <- shop/deployment/front 8080/TCP 1 time",
+    "+ allow -> kube-system/dns 53/TCP not seen",
+    "+ allow -> kube-system/dns 53/UDP not seen",
+    "+ allow -> shop/deployment/back 8080/TCP 1 time",
 ])]
 #[case::api_server_with_cilium(
     "apiserver.jsonl --cluster-state apiserver.yaml",
-    &["? uncovered -> apiserver/192.168.7.201 6443/TCP 1x"]
+    &["? uncovered -> apiserver/192.168.7.201 6443/TCP 1 time"]
 )]
 #[case::ambient(
     "ambient-learn.jsonl --cluster-state ambient-learn.yaml --backend kubernetes",
-    &["+ allow <- mesh/pod/cli 8080/TCP 1x", "+ allow <- mesh/pod/cli 15008/TCP 1x"]
+    &["+ allow <- mesh/pod/cli 8080/TCP 1 time", "+ allow <- mesh/pod/cli 15008/TCP 1 time"]
 )]
 #[case::aggregated(
     "aggregate.jsonl --cluster-state aggregate.yaml",
-    &["+ allow -> shop/deployment/db1 8080/TCP 3x", "+ allow <- shop/deployment/backend 8080/TCP 3x"]
+    &["+ allow -> shop/deployment/db1 8080/TCP 3 times", "+ allow <- shop/deployment/backend 8080/TCP 3 times"]
 )]
-#[case::whisker("whisker.json", &["+ allow <- shop/deployment/web 8080/TCP 1x", "+ allow -> shop/deployment/api 8080/TCP 1x"])]
+#[case::whisker("whisker.json", &["+ allow <- shop/deployment/web 8080/TCP 1 time", "+ allow -> shop/deployment/api 8080/TCP 1 time"])]
 #[case::drained(
     "ztunnel-drain.jsonl --cluster-state ztunnel-state.yaml",
-    &["+ allow <- cluster.local/ns/shop/sa/web 5432/TCP 1x"]
+    &["+ allow <- cluster.local/ns/shop/sa/web 5432/TCP 1 time"]
 )]
 #[case::public_network(
     "goldmane-pub.jsonl --cluster-state goldmane-state.yaml",
-    &["? uncovered -> network/pub 9100/TCP 4x"]
+    &["? uncovered -> network/pub 9100/TCP 4 times"]
 )]
 fn learns(#[case] arguments: &str, #[case] expected: &[&str]) {
     let environment = environment();
@@ -69,8 +69,8 @@ fn learns(#[case] arguments: &str, #[case] expected: &[&str]) {
     let output = environment.run("diff --dir learned").stdout;
     let changes = output.lines().filter(|line| line.starts_with(['+', '?']));
     let changes = changes.map(|line| {
-        let words: Vec<&str> = line.split_whitespace().take(6).collect();
-        words.join(" ").trim_end_matches(',').to_owned()
+        let words: Vec<&str> = line.split_whitespace().take(7).collect();
+        words.join(" ").trim_end_matches([',', ';']).to_owned()
     });
     assert_eq!(changes.collect::<Vec<_>>(), expected, "{output}");
 }

@@ -15,12 +15,12 @@ fn counts_every_observation_once() {
     violations  0
     errors      0
     skipped     138
-      Reply                 130
-      NodeLocal             7
-      Denied                1
+      replies (130)
+      from the pod's own node (7)
+      denied by a policy (1)
     lost        0 (reported by the sources, not part of received)
     without a proposal  1
-      shop/cronjob/report -> shop/statefulset/db 5432/TCP x4: UnknownOwner; learn with --subjects all to get a proposal
+      shop/cronjob/report -> shop/statefulset/db 5432/TCP, 4 times: unknown owner; learn with --subjects all to get a proposal
     ");
     insta::assert_snapshot!(environment.run("status --dir policies -o json"), @r#"
     exit 0
@@ -119,12 +119,12 @@ fn reports_counts_over_the_limits_of_a_folder() {
     let shown = run.stdout.lines().skip(7).filter(|line| !line.contains("cronjob"));
     insta::assert_snapshot!(shown.collect::<Vec<_>>().join("\n"), @"
     skipped     18446744073709551615
-      Reply                 18446744073709551615
-      NodeLocal             7
-      Denied                1
+      replies (18446744073709551615)
+      from the pod's own node (7)
+      denied by a policy (1)
     lost        18446744073709551615 (reported by the sources, not part of received)
     without a proposal  22
       and 2 more; -o json shows all
-    not stored  edges: 3, nodes: 1 (over the limits of a folder)
+    not stored  connections: 3, nodes: 1 (over the limits of a folder)
     ");
 }

@@ -135,7 +135,7 @@ fn evaluates_a_recording_without_writing() {
     shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
+    skipped: replies (6)
     listed: 1 violation with 3 connections
     ");
     assert_eq!(environment.files("policies"), before);
@@ -333,7 +333,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
+    skipped: replies (6)
     warning: --cluster-state has none of the 3 workloads of this recording; the selectors of missing ones come from flows
     hint: run without --cluster-state, or give the objects of the same cluster and time:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
@@ -346,7 +346,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     shop        cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
-    skipped: 6 Reply
+    skipped: replies (6)
     listed: 1 violation with 3 connections
     ");
 }
@@ -367,7 +367,7 @@ fn lists_denials_by_policies_of_others() {
     shop        cf35290cf   28h    1       shop/deployment/web   shop/statefulset/db   5432/TCP   egress   not-ours   denied-by-CiliumNetworkPolicy/shop/lockdown
     ----- stderr -----
     1 flow received: 0 learned, 0 uncovered, 1 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: 1 Denied
+    skipped: denied by a policy (1)
     hint: to fix your policy files, run kubectl netenf allow ID --into PATH --input-file denied.jsonl --cluster-state state.yaml --dir policies
     ");
     environment.run_ok(&format!("learn {input}"));
@@ -430,7 +430,7 @@ fn the_audit_says_that_it_leaves_out_what_protect_mode_denied() {
         environment.run(&format!("{words} --dir policies --cluster-state state.yaml")).to_string()
     };
     run(
-        "promote deployment/web -n shop --direction egress --protect --accept-uncovered all --accept traffic",
+        "promote deployment/web -n shop --direction egress --protect --deny-uncovered all --accept traffic",
     );
     assert!(!run("audit").contains("with a violation"));
     run("learn --input-file later.jsonl");

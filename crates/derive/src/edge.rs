@@ -9,6 +9,7 @@ use netenf_policy::dns::DomainName;
 use serde::Serialize;
 
 use crate::document::Document;
+use crate::key::Key;
 use crate::peer::EdgeEnd;
 use crate::port::Port;
 
@@ -203,7 +204,10 @@ impl Evidence {
 
     /// The object and the field, without the file.
     pub fn field(&self) -> String {
-        let key = if self.key.is_empty() { String::new() } else { format!(" ({})", self.key) };
+        // In `connect --timeout=5s db:5432`, the flag before the address is not about it.
+        let is_other_flag = self.key.starts_with('-') && !Key::new(&self.key).is_address();
+        let is_shown = !self.key.is_empty() && !is_other_flag;
+        let key = if is_shown { format!(" ({})", self.key) } else { String::new() };
         format!("{} {}{key}", self.object, self.path)
     }
 

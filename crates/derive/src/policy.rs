@@ -389,7 +389,7 @@ impl Uncovered<'_> {
     pub fn next_step(&self) -> String {
         match (self.reason, self.peer) {
             (UncoveredReason::Ambiguous, _) => {
-                "this is a guess; accept all with --accept-hints, or declare it in an intent"
+                "this is a guess; allow all guesses with --allow-hints, or declare it in an intent"
                     .to_owned()
             }
             (_, EdgeEnd::Unknown(_)) => "complete the intent that --form intent prints".to_owned(),

@@ -6,6 +6,7 @@ use netenf_api::{PeerRef, TargetRef};
 mod escape;
 mod next_step;
 mod peer_names;
+mod reason;
 mod transports;
 mod unexpected_denials;
 
@@ -14,6 +15,7 @@ pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
 pub use next_step::NextStep;
 pub use peer_names::{PeerNames, port_text};
+pub use reason::{uncovered_reason, violation_reason};
 pub use transports::transports_text;
 pub use unexpected_denials::{describe_unexpected_denials, unexpected_denial_hint};
 
@@ -54,6 +56,11 @@ pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> S
         (Some(port), None) => format!("{port}/{protocol}"),
         (None, _) => protocol.to_string(),
     }
+}
+
+/// How often something happened: `1 time` or `3 times`.
+pub fn times(count: impl TryInto<usize>) -> String {
+    pluralize(count.try_into().unwrap_or_default(), "time")
 }
 
 /// A duration as one number and its unit, such as `90s` or `3h`.

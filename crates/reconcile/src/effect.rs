@@ -13,7 +13,7 @@ use netenf_proposals::lifecycle::ResourceKey;
 use crate::Step;
 use crate::condition::{ConditionStatus, ConditionUpdate};
 
-const UNCOVERED: &str = "the connections in status.uncovered; add rules for those that are needed, and accept the others";
+const UNCOVERED: &str = "the connections in status.uncovered; add rules for those that are needed, and keep the others blocked with ack";
 
 const GAPS: &str = ", but flows were missed; see status.gaps";
 

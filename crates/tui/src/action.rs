@@ -32,8 +32,8 @@ macro_rules! actions {
 
 actions! {
     Open: "open", ["enter"], "Open the rules, or the evidence of a row";
-    Toggle: "toggle", ["space"], "Accept or refuse a rule; mark a row; pause flows";
-    ToggleAll: "all", ["a"], "Accept, refuse or mark all shown rows";
+    Toggle: "toggle", ["space"], "Allow or refuse a rule; mark a row; pause flows";
+    ToggleAll: "all", ["a"], "Allow or refuse all shown rules but DNS; mark all rows";
     Range: "range", ["v"], "Start or end a range of rows";
     Edit: "edit", ["e"], "Edit the ports or the CIDR of a rule";
     Note: "note", ["n"], "Add a note to a rule";

@@ -268,7 +268,7 @@ impl Command {
     fn flags(&self) -> Vec<String> {
         let accept = |check: &CheckName| match check {
             CheckName::Uncovered => {
-                format!("--accept-uncovered={}", self.accepted_items().join(","))
+                format!("--deny-uncovered={}", self.accepted_items().join(","))
             }
             CheckName::Rules => "--deny-all".to_owned(),
             by_name => format!("--accept={by_name}"),

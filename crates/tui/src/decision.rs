@@ -104,7 +104,7 @@ impl Decision {
 impl fmt::Display for Decision {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Accept(rule) => write!(formatter, "accept {rule}"),
+            Self::Accept(rule) => write!(formatter, "allow {rule}"),
             Self::Refuse(rule) => write!(formatter, "refuse {rule}"),
             Self::Edit(rule, value) => write!(formatter, "change {rule} to {value}"),
             Self::Note(rule, note) => write!(formatter, "note on {rule}: {note}"),

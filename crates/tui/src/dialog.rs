@@ -1,5 +1,7 @@
 //! What takes the keys away from the panes: prompts, the help and dialogs.
 
+use std::collections::BTreeSet;
+
 use jiff::Timestamp;
 use netenf_analysis::preflight::CheckName;
 use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
@@ -115,7 +117,9 @@ impl Control {
     pub(crate) fn buttons(choices: Vec<(char, &'static str, Step)>) -> Self {
         let close = ('n', if choices.is_empty() { "Close" } else { "Cancel" }, Step::Close);
         let all = [close].into_iter().chain(choices);
-        let buttons = all.map(|(key, label, step)| Button { key, label, step }).collect();
+        let buttons: Vec<Button> =
+            all.map(|(key, label, step)| Button { key, label, step }).collect();
+        debug_assert!(has_own_keys(&buttons), "a key has two meanings: {buttons:?}");
         Self::Buttons { buttons, focus: 0 }
     }
 
@@ -138,7 +142,7 @@ impl Question {
             Self::Networks(..) => "Type the CIDRs, separated by commas".to_owned(),
             Self::Reason(_) => "Type the reason".to_owned(),
             Self::Checks(_, failed) => {
-                let names: Vec<&str> = failed.iter().map(|check| check.as_str()).collect();
+                let names: Vec<&str> = failed.iter().map(|check| check.label()).collect();
                 format!("Type the checks to accept: {}", names.join(" "))
             }
             Self::Confirmation(command) => {
@@ -170,10 +174,16 @@ impl Question {
     }
 }
 
+/// Whether no button shares its key with another one, or with scrolling and closing.
+fn has_own_keys(buttons: &[Button]) -> bool {
+    let mut taken = BTreeSet::from(['j', 'k', 'q']);
+    buttons.iter().all(|button| taken.insert(button.key))
+}
+
 fn accept_checks(command: Command, failed: &[CheckName], names: &str) -> Result<Command, String> {
     let mut names = names.split([' ', ',']).filter(|name| !name.is_empty());
     names.try_fold(command, |command, name| {
-        let check = failed.iter().find(|check| check.as_str() == name);
+        let check = failed.iter().find(|check| check.label() == name || check.as_str() == name);
         command.accepting(*check.ok_or_else(|| format!("{name:?} is not a failed check"))?)
     })
 }

@@ -60,7 +60,7 @@ impl<'a> Questions<'a> {
         let [state, peer, port, count, last, why] = cells.as_slice() else { return None };
         let ways = uncovered::ways(&self.stored, row).unwrap_or_default();
         let answers = match row.item()? {
-            Item::Rule(_) if row.is_refused() => "accept, note TEXT",
+            Item::Rule(_) if row.is_refused() => "allow, note TEXT",
             Item::Rule(_) => "refuse, edit PORTS or CIDR, note TEXT",
             Item::Uncovered { .. } => match (ways.is_allowable, ways.takes_networks) {
                 (true, true) if ways.is_by_name => "allow name, allow addresses, allow CIDR, deny",
@@ -124,7 +124,7 @@ fn parse(row: &Row, answer: &str) -> Result<Option<Decision>, String> {
     let (word, rest) = answer.split_once(' ').unwrap_or((answer, ""));
     Ok(match (word, rest.trim(), row.item().cloned()) {
         ("", ..) => None,
-        ("accept", "", Some(Item::Rule(rule))) => {
+        ("allow" | "accept", "", Some(Item::Rule(rule))) => {
             row.is_refused().then_some(Decision::Accept(rule))
         }
         ("refuse", "", Some(Item::Rule(rule))) => {

@@ -52,6 +52,8 @@ pub(crate) struct Row {
     pub(crate) rank: i64,
     /// Whether a pending decision changes it.
     pub(crate) is_changed: bool,
+    /// Whether it is a rule for DNS, or for something else that the pods need in order to run.
+    pub(crate) is_essential: bool,
     /// Evidence that has no column.
     pub(crate) details: Vec<Line>,
     fields: Fields,
@@ -85,7 +87,17 @@ impl Row {
     fn new(id: RowId, tone: Tone, cells: Vec<Cell>, fields: Fields) -> Self {
         let texts: Vec<&str> = cells.iter().filter_map(Cell::as_text).collect();
         let searched = texts.join(" ").to_lowercase();
-        Self { id, tone, cells, rank: 0, is_changed: false, details: Vec::new(), fields, searched }
+        Self {
+            id,
+            tone,
+            cells,
+            rank: 0,
+            is_changed: false,
+            is_essential: false,
+            details: Vec::new(),
+            fields,
+            searched,
+        }
     }
 
     pub(crate) fn matches(&self, filter: &Filter) -> bool {

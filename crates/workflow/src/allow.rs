@@ -204,7 +204,7 @@ fn find_object<'a>(
         [stored] => Ok(stored),
         [] => Err(identifier::explain_missing(store, id).unwrap_or_else(|| {
             RequestError::new(
-                format!("no uncovered item or violation has the id {id:?}"),
+                format!("no uncovered connection or violation has the id {id:?}"),
                 advice![Subcommand::Diff, " and ", Subcommand::Violations, " show the ids"],
             )
         })),

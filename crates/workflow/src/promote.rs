@@ -173,7 +173,7 @@ impl PromoteRequest {
         };
         let Some(id) = self.accept_uncovered.iter().find(|id| !exists(id)) else { return Ok(()) };
         Err(RequestError::new(
-            format!("the selected policies have no uncovered item with the id {id:?}"),
+            format!("the selected policies have no uncovered connection with the id {id:?}"),
             advice![Subcommand::Diff, " shows the ids"],
         ))
     }
@@ -263,7 +263,9 @@ impl PromoteRequest {
                 DenyAll::Refuse => CheckResult::Fail,
             },
             message: "no rules: everything would be denied".to_owned(),
-            hint: Some("learn longer, allow uncovered items, or accept with --deny-all".into()),
+            hint: Some(
+                "learn longer, allow what is uncovered, or deny everything with --deny-all".into(),
+            ),
             details: Vec::new(),
         }
     }

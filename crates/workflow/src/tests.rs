@@ -199,7 +199,7 @@ fn protect_anyway() -> PromoteRequest {
 #[case::deny_all(without_rules(policy(Mode::Monitor)), PromoteRequest { deny_all: DenyAll::Accept, ..protect_anyway() },
     "replace protect | [to protect] | promoted (protect) | undo with demote web -n shop")]
 #[case::unknown_item(proposal(), protect(&[], "u0000"),
-    "refused: the selected policies have no uncovered item with the id \"u0000\"")]
+    "refused: the selected policies have no uncovered connection with the id \"u0000\"")]
 fn plans_a_promotion(
     #[case] object: Resource,
     #[case] request: PromoteRequest,
@@ -295,12 +295,12 @@ fn plans_a_demotion(
 #[case::other_namespace(
     "k7m2q9x4",
     Some("data"),
-    "refused: no uncovered item or violation has the id \"k7m2q9x4\""
+    "refused: no uncovered connection or violation has the id \"k7m2q9x4\""
 )]
 #[case::one_is_unknown(
     "k7m2q9x4 nothing",
     None,
-    "refused: no uncovered item or violation has the id \"nothing\""
+    "refused: no uncovered connection or violation has the id \"nothing\""
 )]
 fn plans_new_rules(#[case] ids: &str, #[case] namespace: Option<&str>, #[case] expected: &str) {
     let mut db = fixture::proposal();

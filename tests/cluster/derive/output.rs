@@ -26,7 +26,7 @@ fn every_form_passes_strict_validation() {
         ["calico --order-for argo-cd", "cilium", "calico --form protect", "calico --form proposal"]
     {
         let output = shop
-            .command(&format!("derive --accept-hints --from-cluster{files} --enforcer {flags}"))
+            .command(&format!("derive --allow-hints --from-cluster{files} --enforcer {flags}"))
             .output()
             .unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));

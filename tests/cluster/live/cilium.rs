@@ -288,7 +288,7 @@ fn the_plugin_shows_exact_counts_before_they_are_written() {
     scenario.await_counts(&[(80, 1)]);
     hubble.node(0).send(&(0..14).map(|_| scenario.flows.hubble(80)).collect::<Vec<_>>()).unwrap();
     await_that("diff has all", || {
-        scenario.plugin(&agent, &format!("diff {DB_INGRESS} --timeout=1m")).contains(" 15x ")
+        scenario.plugin(&agent, &format!("diff {DB_INGRESS} --timeout=1m")).contains(" 15 times ")
     });
     assert_eq!(scenario.rules(&["count"]), json!([[1]]));
 }

@@ -45,13 +45,13 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
     };
     start_calico(-3600);
     let expected = [
-        "allow <- shop/deployment/consumer 5672/TCP 1x",
+        "allow <- shop/deployment/consumer 5672/TCP 1 time",
         "uncovered <- other/deployment/stranger 9999/TCP",
     ];
     let diff = replay.await_output("diff -n shop", &expected);
     assert!(!diff.contains("allow <- other/"), "{diff}");
 
-    let accepted = "--accept window,quiet,declared,traffic,source --accept-uncovered all";
+    let accepted = "--accept window,quiet,declared,traffic,source --deny-uncovered all";
     replay.await_output(
         &format!("promote statefulset-db-ingress -n shop --protect {accepted}"),
         &["protect)"],
@@ -82,7 +82,7 @@ fn istio_gives_rules_and_its_totals_outlast_the_workloads() {
     shipper.write(&lines.iter().filter(|line| line.starts_with('{')).collect::<Vec<_>>()).unwrap();
     let expected = [
         "allow <- cluster.local/ns/shop/sa/site 8080",
-        "allow <- cluster.local/ns/ops/sa/reports 5432/TCP 1x",
+        "allow <- cluster.local/ns/ops/sa/reports 5432/TCP 1 time",
         "server is outside the mesh",
     ];
     replay.await_output("diff -A", &expected);

@@ -15,7 +15,7 @@ const READING: [&str; 9] = [
     "export --assume-protect",
     "export --as wnp",
     "promote --all --protect --all-checks STATE --dry-run --min-window 1h",
-    "promote --all --protect --all-checks STATE --dry-run --min-window 1h --accept-uncovered all",
+    "promote --all --protect --all-checks STATE --dry-run --min-window 1h --deny-uncovered all",
 ];
 
 /// No agent runs, so the output after these shows the decisions that wait for it.
@@ -23,7 +23,7 @@ const CHANGING: [&str; 6] = [
     "ack --all --yes --reason known",
     "ack --all --yes --undo",
     "allow EXTERNAL --cidr 203.0.113.0/24",
-    "promote deployment-web-egress --protect --all-checks STATE --accept traffic --accept-uncovered all",
+    "promote deployment-web-egress --protect --all-checks STATE --accept traffic --deny-uncovered all",
     "demote deployment-web-egress",
     "promote deployment/cache; demote deployment/cache",
 ];

@@ -23,7 +23,9 @@ pub(super) fn text(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> Stri
             lines.push(format!("  and {more} more"));
         }
         let item = uncovered.get(&std::ptr::from_ref(edge));
-        lines.extend(item.map(|item| format!("  no rule ({}): {}", item.reason, item.next_step())));
+        lines.extend(item.map(|item| {
+            format!("  no rule ({}): {}", output::uncovered_reason(item.reason), item.next_step())
+        }));
     }
     let mut kind: Option<FindingKind> = None;
     for finding in &derivation.findings {

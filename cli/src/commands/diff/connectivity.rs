@@ -131,7 +131,8 @@ fn kind_of(change: &ReachabilityChange) -> Change {
 
 /// The allowed ports, as `BEFORE to AFTER` if they changed.
 fn ports(change: &ReachabilityChange) -> String {
-    let (before, after) = (output::ports_text(&change.before), output::ports_text(&change.after));
+    let [before, after] =
+        [&change.before, &change.after].map(|allowed| output::ports_from(&change.source, allowed));
     match kind_of(change) {
         Change::Added => after,
         Change::Removed => before,

@@ -38,7 +38,7 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             let row = format!(
                 "{} {:<9} {arrow} {:<peers$}  {:<ports$}  {}",
                 line.change.symbol(),
-                line.kind,
+                line.kind_text(),
                 line.peer,
                 line.port,
                 line.evidence.text()
@@ -60,7 +60,7 @@ pub(super) fn markdown(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
     let rows = compared.iter().flat_map(|(pair, lines)| {
         lines.iter().filter(|line| line.change != Change::Same).map(|line| {
             let policy = format!("{}/{}", pair.key.namespace, pair.key.name);
-            let change = format!("{} {}", line.change.symbol(), line.kind);
+            let change = format!("{} {}", line.change.symbol(), line.kind_text());
             vec![policy, change, line.peer.clone(), line.port.clone(), line.evidence.text()]
         })
     });

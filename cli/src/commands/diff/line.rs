@@ -66,6 +66,8 @@ pub(super) struct Evidence {
     pub(super) connection: Option<String>,
     /// Why the item has no rule, or why the rule is suggested.
     pub(super) reason: Option<String>,
+    /// The reason in plain words, if `reason` is a name of the API.
+    pub(super) reason_text: Option<&'static str>,
     pub(super) count: Option<i64>,
     pub(super) last_seen: Option<Time>,
     pub(super) provenance: Option<Provenance>,
@@ -78,6 +80,15 @@ pub(super) struct Evidence {
     pub(super) next_step: Option<Advice>,
     /// The same for both ends.
     pub(super) connection_step: Option<Advice>,
+}
+
+// === impl Line ===
+
+impl Line {
+    /// The kind for people, to whom "accepted" would mean allowed.
+    pub(super) fn kind_text(&self) -> &'static str {
+        if self.kind == "accepted" { "blocked" } else { self.kind }
+    }
 }
 
 // === impl Change ===
@@ -172,7 +183,14 @@ impl Evidence {
     /// The evidence on one line, for people.
     pub(super) fn text(&self) -> String {
         let mut words = Vec::new();
-        words.extend(self.count.map(|count| format!("{count}x")));
+        let is_declared =
+            self.provenance == Some(Provenance::Declared) && !self.declared_by.is_empty();
+        match self.count {
+            // For a declared rule, the words below say that it was not seen.
+            Some(0) if !is_declared => words.push("not seen".to_owned()),
+            Some(0) | None => {}
+            Some(count) => words.push(output::times(count)),
+        }
         words.extend(
             self.last_seen.as_ref().map(|time| format!("last {} ago", clock::age(Some(time)))),
         );
@@ -189,7 +207,7 @@ impl Evidence {
             }
             (provenance, _) => provenance.map(|one| one.to_string()),
         });
-        words.extend(self.reason.clone());
+        words.extend(self.reason_text.or(self.reason.as_deref()).map(str::to_owned));
         words.extend(self.connection.as_ref().or(self.id.as_ref()).map(|id| format!("[{id}]")));
         let facts = (!words.is_empty()).then(|| words.join("  "));
         facts.into_iter().chain(self.notes.iter().cloned()).collect::<Vec<_>>().join("; ")

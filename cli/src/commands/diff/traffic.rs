@@ -160,13 +160,8 @@ impl<'a> TrafficReport<'a> {
         let mut table = output::Table::new(&titles);
         self.rows().for_each(|row| table.row(row));
         let rows = if table.is_empty() { String::new() } else { table.text(true) };
-        let (denied, listed) = (self.count(|_| true), self.count(|item| item.is_some()));
-        let recorded = self.recorded;
-        let uncovered =
-            if denied == 0 { String::new() } else { format!(", listed as uncovered: {listed}") };
-        format!(
-            "{rows}recorded connections that would be denied: {denied} of {recorded}{uncovered}\n"
-        )
+        let (denied, recorded) = (self.count(|_| true), self.recorded);
+        format!("{rows}recorded connections that would be denied: {denied} of {recorded}\n")
     }
 
     fn rows(&self) -> impl Iterator<Item = Vec<String>> {
@@ -181,7 +176,7 @@ impl<'a> TrafficReport<'a> {
                 edge.count.to_string(),
                 reason(one),
                 match (accepted, item) {
-                    (Some(id), _) => format!("{id}(accepted)"),
+                    (Some(id), _) => format!("{id}(kept-blocked)"),
                     (None, Some(item)) => item.id.clone(),
                     (None, None) => String::new(),
                 },

@@ -4,7 +4,7 @@ use netenf_api::{
     Direction, PeerRef, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason, Violation,
 };
 use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_proposals::text::{NextStep, port_name};
+use netenf_proposals::text::{NextStep, port_name, violation_reason};
 use netenf_store::Resource;
 use netenf_workflow::ConnectionKey;
 
@@ -61,6 +61,7 @@ fn uncovered(item: &UncoveredPeer, direction: Direction, change: Change) -> Line
         evidence: Evidence {
             id: Some(item.id.clone()),
             reason: Some(item.reason.to_string()),
+            reason_text: Some(output::uncovered_reason(item.reason)),
             count: Some(item.count),
             last_seen: item.last_seen.clone(),
             notes: item.notes.clone(),
@@ -81,6 +82,7 @@ fn violation(policy: &Resource, violation: &Violation) -> Line {
             id: Some(violation.id.clone()),
             connection: Some(ConnectionKey::of_violation(policy, violation).id()),
             reason: Some(violation.reason.to_string()),
+            reason_text: Some(violation_reason(violation.reason)),
             count: Some(violation.count),
             last_seen: Some(violation.last_seen.clone()),
             ..Evidence::default()

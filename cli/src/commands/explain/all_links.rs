@@ -38,7 +38,11 @@ pub(super) fn print_groups(
             [&link.sources, &link.destinations].map(|group| group_text(group, &namespaces));
         is_shortened |= groups.iter().any(|text| text.contains(",+"));
         let [sources, destinations] = groups;
-        table.row(vec![sources, destinations, output::ports_text(&link.allowed) + mark]);
+        let ports = match &link.sources {
+            Group::Outside(source) => output::ports_from(source, &link.allowed),
+            Group::Workloads(_) => output::ports_text(&link.allowed),
+        };
+        table.row(vec![sources, destinations, ports + mark]);
     }
     print(&table.text(true))?;
     if is_shortened {

@@ -100,8 +100,12 @@ impl Filter {
     fn uncovered(&self, object: &Resource, workload: &str) -> Vec<TreeNode> {
         let nodes = object.uncovered().iter().filter_map(|item| {
             let (direction, peer) = (object.direction()?, output::peer(&item.peer));
-            let label =
-                format!("{} {peer}  uncovered: {} [{}]", arrow(direction), item.reason, item.id);
+            let label = format!(
+                "{} {peer}  uncovered: {} [{}]",
+                arrow(direction),
+                output::uncovered_reason(item.reason),
+                item.id
+            );
             self.matches(direction, workload, &[peer]).then(|| TreeNode::leaf(label))
         });
         nodes.collect()

@@ -1,6 +1,6 @@
 //! Explains why traffic of a recording got no proposal.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_learn::classify::SkipReason;
@@ -8,8 +8,8 @@ use netenf_learn::proposal::{LearningResult, Peer, Unassigned};
 use netenf_learn::{Learner, PeerType, Subjects, Workload};
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
-use netenf_proposals::advice;
 use netenf_proposals::text::{Advice, Subcommand};
+use netenf_proposals::{advice, render};
 
 use super::{Args, SubjectsName};
 use crate::output::{self, escaped, report};
@@ -91,9 +91,7 @@ impl Args {
         {
             report("hint: the cluster's DNS gets no ingress policy, since every workload needs it");
         } else if outcome.proposal_count == 0 && outcome.funnel.violations == 0 {
-            report(
-                "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload",
-            );
+            report(hint_without_proposals(outcome));
         }
     }
 }
@@ -119,19 +117,24 @@ pub(super) fn report_missing_names(
     output::report_advice(advice![format!("hint: no domain name is known of {servers}; "), how]);
 }
 
+fn hint_without_proposals(outcome: &LearningResult) -> &'static str {
+    let has = |reason: SkipReason| outcome.funnel.skipped.contains_key(reason.name());
+    if has(SkipReason::Denied) && !has(SkipReason::OutOfScope) && !has(SkipReason::NotSubject) {
+        "hint: denied connections get no rule; the command violations lists them, and allow opens them"
+    } else {
+        "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload"
+    }
+}
+
 fn report_unassigned(outcome: &LearningResult) {
     for (what, count) in &outcome.entries_over_limit {
         let reports = output::pluralize(usize::try_from(*count).unwrap_or(usize::MAX), "report");
         report(&format!("warning: too many distinct {what}: those of {reports} were left out"));
     }
-    let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-    for unassigned in &outcome.unassigned {
-        *reasons.entry(unassigned.uncovered.reason.name()).or_default() += 1;
-    }
-    if !reasons.is_empty() {
-        let reasons: Vec<String> =
-            reasons.iter().map(|(reason, count)| format!("{count} {reason}")).collect();
-        report(&format!("seen, but without a proposal: {}", reasons.join(", ")));
+    let name = |unassigned: &Unassigned| output::peer(&render::peer(&unassigned.subject));
+    let names: BTreeSet<String> = outcome.unassigned.iter().map(name).collect();
+    if !names.is_empty() {
+        report(&escaped(&format!("seen, but without a proposal: {}", output::list_some(names, 3))));
     }
 }
 

@@ -50,7 +50,7 @@ fn accepting_a_connection_accepts_its_uncovered_items() {
     let ids = ["443/TCP", "9999/TCP"].map(|ports| id(&environment, ports)).join(",");
     let protect = "promote deployment-web-egress -n shop --protect --dir policies";
     assert_eq!(environment.run(protect).code, 1);
-    environment.run_ok(&format!("{protect} --accept-uncovered {ids}"));
+    environment.run_ok(&format!("{protect} --deny-uncovered {ids}"));
 }
 
 /// The monitored shop with one more object, and more flows.

@@ -29,7 +29,7 @@ fn the_guide_shows_the_real_screens() {
     tmux.press_until("p m", "Confirm");
     tmux.press_until("y", "Promote to monitor: done");
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
-    tmux.press_until("3", "NoRule");
+    tmux.press_until("3", "no rule");
     let preflight = screenshot("2 p p", "checks to accept", "up/down scroll");
     tmux.enter("traffic");
     tmux.await_text("Type \"web\" to confirm");

@@ -111,7 +111,12 @@ impl CheckName {
         )
     }
 
-    /// The name in flags and in the output.
+    /// The name in flags and messages.
+    pub const fn label(self) -> &'static str {
+        if matches!(self, Self::Quiet) { "new-rules" } else { self.as_str() }
+    }
+
+    /// The name in JSON. Flags take it too.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Addresses => "addresses",
@@ -151,6 +156,6 @@ impl CheckName {
 
 impl fmt::Display for CheckName {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.pad(self.as_str())
+        formatter.pad(self.label())
     }
 }

@@ -67,7 +67,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
     Some(match unenforceable {
         Some(_) => item(NAME, CheckResult::Pass, format!("{enforcer} enforces the extended rules")),
         None => {
-            let message = "only Cilium and netenf's node agents enforce extended rules, and the enforcer is unknown";
+            let message = "only Cilium and netenf's node agents enforce extended rules (for names, nodes or the API server), and the enforcer is unknown";
             item(NAME, CheckResult::Warn, message.to_owned())
         }
     })

@@ -205,12 +205,12 @@ fn with_uncovered(accepted: &[bool]) -> Resource {
 }
 
 #[rstest]
-#[case::none_is_listed(&[], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 0", 2)]
-#[case::one_is_listed(&[false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 3", 2)]
-#[case::all_are_listed(&[false, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 2)]
-#[case::one_is_accepted(&[true, false], &[], CheckResult::Fail, "denied: 4, listed as uncovered: 4", 1)]
-#[case::all_are_accepted(&[true, true], &[], CheckResult::Accepted, "denied: 4, listed as uncovered: 4", 2)]
-#[case::accepted_as_a_whole(&[], &[CheckName::Traffic], CheckResult::Accepted, "denied: 4, listed as uncovered: 0", 2)]
+#[case::none_is_listed(&[], &[], CheckResult::Fail, "denied: 4", 2)]
+#[case::one_is_listed(&[false], &[], CheckResult::Fail, "denied: 4, 3 of them listed as uncovered", 2)]
+#[case::all_are_listed(&[false, false], &[], CheckResult::Fail, "denied: 4, all of them listed as uncovered", 2)]
+#[case::one_is_accepted(&[true, false], &[], CheckResult::Fail, "denied: 4, all of them listed as uncovered", 1)]
+#[case::all_are_accepted(&[true, true], &[], CheckResult::Accepted, "denied: 4, all of them listed as uncovered", 2)]
+#[case::accepted_as_a_whole(&[], &[CheckName::Traffic], CheckResult::Accepted, "denied: 4", 2)]
 fn counts_denied_traffic_that_is_listed_as_uncovered(
     #[case] accepted: &[bool],
     #[case] accept: &[CheckName],
@@ -254,9 +254,9 @@ fn an_uncovered_entry_must_match_protocol_and_port() {
 
 #[rstest]
 #[case::nothing(&[], CheckResult::Pass, "uncovered: 0")]
-#[case::open(&[false], CheckResult::Fail, "uncovered: 1 (External api.example.com 443/TCP [u1out])")]
-#[case::accepted(&[true, true], CheckResult::Accepted, "uncovered: 0, accepted: 2 (u1out, u2db)")]
-#[case::both(&[false, true], CheckResult::Fail, "uncovered: 1 (External api.example.com 443/TCP [u1out]), accepted: 1")]
+#[case::open(&[false], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [u1out])")]
+#[case::accepted(&[true, true], CheckResult::Accepted, "uncovered: 0, kept blocked: 2 (u1out, u2db)")]
+#[case::both(&[false, true], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [u1out]), kept blocked: 1")]
 fn lists_accepted_entries(
     #[case] accepted: &[bool],
     #[case] result: CheckResult,

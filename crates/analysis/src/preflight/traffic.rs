@@ -6,7 +6,7 @@ use netenf_api::{Mode, Provenance, UncoveredPeer, UncoveredReason};
 use netenf_learn::{self as learn, PeerKind};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::is_listed_peer;
-use netenf_proposals::text::{Subcommand, describe_unexpected_denials};
+use netenf_proposals::text::{Subcommand, describe_unexpected_denials, times, uncovered_reason};
 use netenf_proposals::{advice, render};
 
 use super::cluster::first_details;
@@ -23,7 +23,7 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
         (true, true) => item(CheckName::Uncovered, CheckResult::Pass, "uncovered: 0".to_owned()),
         (true, false) => {
             let ids: Vec<&str> = accepted.iter().map(|item| item.id.as_str()).collect();
-            let message = format!("uncovered: 0, accepted: {} ({})", ids.len(), ids.join(", "));
+            let message = format!("uncovered: 0, kept blocked: {} ({})", ids.len(), ids.join(", "));
             Check {
                 details: entries(&accepted),
                 ..item(CheckName::Uncovered, CheckResult::Accepted, message)
@@ -35,7 +35,7 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
             let rest = if more > 0 { format!(" and {more} more") } else { String::new() };
             let also = match accepted.len() {
                 0 => String::new(),
-                count => format!(", accepted: {count}"),
+                count => format!(", kept blocked: {count}"),
             };
             // Rules of Istio cannot name a caller outside the mesh.
             let names_identities = input.object.capabilities().peers == PeerKind::Identity;
@@ -51,7 +51,7 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
                 Subcommand::Allow.with(["ID"]),
                 format!("{any} or as "),
                 Subcommand::Diff,
-                " shows, or accept that they are denied with --accept-uncovered ID,… or all"
+                " shows, or keep them blocked with --deny-uncovered ID,… or all"
             ];
             let message = format!("uncovered: {} ({shown}{rest}){also}", open.len());
             failure(CheckName::Uncovered, message, hint)
@@ -65,7 +65,7 @@ fn entry(item: &UncoveredPeer) -> String {
     let name =
         peer.name.as_deref().or(peer.names.first().map(String::as_str)).or(peer.address.as_deref());
     let port = item.port.map(|port| format!(" {port}/{}", item.protocol)).unwrap_or_default();
-    format!("{} {}{port} [{}]", item.reason, name.unwrap_or_default(), item.id)
+    format!("{}{port} {} [{}]", name.unwrap_or_default(), uncovered_reason(item.reason), item.id)
 }
 
 /// Counts recorded connections that would be denied, and how many of them are listed as uncovered.
@@ -88,7 +88,11 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     }
     let known = denied.iter().filter(|(_, item)| item.is_some());
     let known: u64 = known.map(|(traffic, _)| traffic.edge.count).sum();
-    let message = format!("{message}, listed as uncovered: {known}");
+    let message = match known {
+        0 => message,
+        _ if known == count => format!("{message}, all of them listed as uncovered"),
+        _ => format!("{message}, {known} of them listed as uncovered"),
+    };
     let accepted =
         denied.iter().map(|(traffic, _)| Some((traffic, find_accepted(input.object, traffic)?)));
     let accepted: Vec<Option<(&&DeniedTraffic, &str)>> = accepted.collect();
@@ -100,7 +104,7 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     }
     let mut known = denied.iter().zip(&accepted);
     let hint = if known.all(|((_, item), accepted)| item.is_some() || accepted.is_some()) {
-        "allow or accept what is listed as uncovered".into()
+        "allow what is listed as uncovered, or keep it blocked".into()
     } else {
         let key = input.object.key();
         let command = Subcommand::Diff
@@ -193,5 +197,5 @@ pub(super) fn connection(denied: &DeniedTraffic) -> String {
     };
     let (source, destination) = (endpoint(&edge.source.peer), endpoint(&edge.destination.peer));
     let protocol = render::protocol(edge.protocol);
-    format!("{source} -> {destination} {}/{protocol} {}x", edge.port, edge.count)
+    format!("{source} -> {destination} {}/{protocol}, {}", edge.port, times(edge.count))
 }

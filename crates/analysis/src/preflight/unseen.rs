@@ -8,7 +8,7 @@ use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
-use netenf_proposals::text::Advice;
+use netenf_proposals::text::{Advice, times};
 
 use super::cluster::warning;
 use super::expected::{ConnectionKey, key_of};
@@ -84,7 +84,7 @@ impl<'a> RecordedEnds<'a> {
                 return None;
             }
             let ConnectionKey { client, server, transport: (protocol, port) } = key_of(edge);
-            Some(format!("{client} -> {server} {port}/{} {}x", protocol.name(), edge.count))
+            Some(format!("{client} -> {server} {port}/{}, {}", protocol.name(), times(edge.count)))
         });
         let message = "connections of unknown pods, denied if these are its own";
         let check = warning(CheckName::Unattributed, message, details.collect())?;

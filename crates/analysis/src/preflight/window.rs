@@ -83,20 +83,20 @@ pub(super) fn quiet(input: &PreflightInput<'_>, requirements: &Requirements) -> 
         return item(
             CheckName::Quiet,
             CheckResult::Warn,
-            format!("new rules in the last {period}: unknown"),
+            format!("new rules in the last recorded {period}: unknown"),
         );
     }
     // The period counts recorded time: a pause between recordings would always be quiet.
     let new =
         firsts.filter(|first| input.recorded.since(*first) < requirements.quiet_period).count();
-    let message = format!("new rules in the last {period}: {new}");
+    let message = format!("new rules in the last recorded {period}: {new}");
     if new == 0 {
         return item(CheckName::Quiet, CheckResult::Pass, message);
     }
     failure(
         CheckName::Quiet,
         message,
-        "wait until no new rules appear, or accept with --accept quiet",
+        "wait until no new rules appear, or accept with --accept new-rules",
     )
 }
 

@@ -311,12 +311,12 @@ impl RefusalReason {
             Self::ShortId { .. } => "give at least 4 characters of the id".into(),
             Self::AmbiguousId { .. } => "give more characters of the id".into(),
             Self::ProtocolWithoutRule { .. } => {
-                "leave it denied with promote --accept-uncovered, or allow it in a policy of the network plugin".into()
+                "leave it denied with promote --deny-uncovered, or allow it in a policy of the network plugin".into()
             }
             Self::NodePort => {
                 "let the client call the Service by its name, or add a rule for the pods of the Service to the spec".into()
             }
-            Self::IsEntity => "allow it without a flag, which writes an extended rule".into(),
+            Self::IsEntity => "allow it without a flag".into(),
             Self::NoName { .. } => {
                 "allow it with --cidr; only Cilium and the provider node report names, once you turn them on with export --dns-proxy or nodeAgent.dnsNames".into()
             }

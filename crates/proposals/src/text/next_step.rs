@@ -4,6 +4,8 @@ use std::fmt;
 
 use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
 use netenf_learn::{Note, PeerKind, PeerType};
+use netenf_objects::translation::extended_target;
+use netenf_policy::ExtendedTarget;
 
 use crate::advice;
 use crate::backend::extended;
@@ -49,7 +51,7 @@ impl NextStep {
             return Self {
                 advice: format!("{change}. To protect without a rule for it"),
                 command: Subcommand::Promote
-                    .with([&key.name, "--protect", "--accept-uncovered", &item.id])
+                    .with([&key.name, "--protect", "--deny-uncovered", &item.id])
                     .in_namespace(&key.namespace),
                 can_allow: false,
                 takes_networks,
@@ -84,9 +86,9 @@ impl NextStep {
             let by_name = allow(&format!("{condition}, allow it by its name"), &["--name"]);
             return Self { can_allow: true, ..by_name };
         }
-        if item.extended_peer.is_some() || extended::of_rule(peer, item.selector.as_ref()).is_some()
-        {
-            return allow(&format!("{condition}, allow it by an extended rule"), &[]);
+        let offered = item.extended_peer.as_ref().and_then(extended_target);
+        if let Some(target) = offered.or_else(|| extended::of_rule(peer, item.selector.as_ref())) {
+            return allow(&format!("{condition}, allow {}", opened_peers(&target)), &[]);
         }
         if let Some(namespace) = host_namespace(peer, item.selector.as_ref()) {
             return allow(
@@ -129,6 +131,18 @@ impl fmt::Display for NextStep {
 impl From<NextStep> for Advice {
     fn from(step: NextStep) -> Self {
         advice![step.advice, ": ", step.command]
+    }
+}
+
+/// All that a rule for `target` opens, which may be more than the peer that was seen.
+fn opened_peers(target: &ExtendedTarget) -> String {
+    match target {
+        ExtendedTarget::Nodes => "all nodes".to_owned(),
+        ExtendedTarget::OwnNode => "the node of each pod".to_owned(),
+        ExtendedTarget::ApiServer
+        | ExtendedTarget::IngressProxy
+        | ExtendedTarget::RemotePods(_)
+        | ExtendedTarget::Name(_) => target.to_string(),
     }
 }
 

@@ -22,6 +22,8 @@ pub(crate) const COLUMNS: Columns =
 
 pub(super) const REFUSED: &str = "refused";
 
+const DNS_PORT: u16 = 53;
+
 /// The rules that an object had when the review first listed it.
 #[derive(Debug)]
 pub(crate) struct Baseline(HashSet<u64>);
@@ -39,7 +41,7 @@ pub(crate) fn changed_rows(stored: &Resource, draft: &Resource, baseline: &Basel
     new
 }
 
-/// The spec decides what counts as accepted, because evidence lags behind edits by hand.
+/// The spec decides what counts as allowed, because evidence lags behind edits by hand.
 pub(crate) fn rows(object: &Resource, baseline: &Baseline) -> Vec<Row> {
     let spec = rules_with_evidence(object);
     let allowed: HashSet<u64> = spec.iter().flat_map(entries).map(|it| fingerprint(it)).collect();
@@ -47,7 +49,7 @@ pub(crate) fn rows(object: &Resource, baseline: &Baseline) -> Vec<Row> {
         match (allowed.contains(&fingerprint(entry)), baseline.is_new(entry)) {
             (false, _) => rule_row(entry, REFUSED, Tone::Bad),
             (true, true) => rule_row(entry, "new", Tone::Accent),
-            (true, false) => rule_row(entry, "accepted", Tone::Plain),
+            (true, false) => rule_row(entry, "allowed", Tone::Plain),
         }
     });
     let mut rows: Vec<Row> = learned.collect();
@@ -101,6 +103,8 @@ fn rule_row(entry: &RuleEvidence, state: &'static str, tone: Tone) -> Row {
         Cell::text(entry.provenance.as_str()),
     ];
     let mut row = row(Item::Rule(RuleKey::of(entry)), state, tone, rule_peer(entry), cells);
+    row.is_essential =
+        entry.provenance == Provenance::Infrastructure || entry.port == Some(DNS_PORT);
     row.fields.ports.extend(port_range(entry.port, entry.end_port));
     let example = entry.example.iter().map(|it| format!("{} -> {}", it.source, it.destination));
     row.details.extend(entry.first_seen.iter().map(|time| detail("FIRST", time.0)));

@@ -4,7 +4,7 @@ use netenf_api::UncoveredPeer;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::address_blocks;
-use netenf_proposals::text::{Advice, NextStep, Subcommand};
+use netenf_proposals::text::{Advice, NextStep, Subcommand, uncovered_reason};
 use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection};
 
 use super::{Cell, Item, Row, detail, peer_name, port_name, port_range, rule};
@@ -53,7 +53,7 @@ pub(super) fn row(object: &Resource, connection: &Connection<'_>) -> Row {
         Cell::text(connection.describe_ports()),
         Cell::Count(counted.map(|item| item.count).fold(0, i64::saturating_add)),
         Cell::Age(items.iter().filter_map(|item| Some(item.last_seen.as_ref()?.0)).max()),
-        Cell::text(shown.reason.as_str()),
+        Cell::text(uncovered_reason(shown.reason)),
     ];
     let item = Item::Uncovered { id: connection.id.clone(), is_denied: shown.accepted };
     let mut row = rule::row(item, state, tone, peer_name(&shown.peer), cells);
@@ -82,8 +82,7 @@ impl Ways {
             return Self { advice: (!item.accepted).then_some(advice), ..Self::default() };
         }
         let step = NextStep::of(object, &item);
-        let needs_flag =
-            ["--accept-uncovered", "--any", "--cidr"].map(|flag| step.command.has(flag));
+        let needs_flag = ["--deny-uncovered", "--any", "--cidr"].map(|flag| step.command.has(flag));
         Self {
             is_allowable: !needs_flag.contains(&true),
             is_by_name: step.is_by_name(),

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use netenf_api::{Mode, Violation};
 use netenf_proposals::lifecycle::ResourceKey;
+use netenf_proposals::text::violation_reason;
 use netenf_workflow::ConnectionGroup;
 
 use super::{Cell, Columns, Row, RowId, detail, direction_name, peer_name, port_range};
@@ -49,9 +50,9 @@ pub(crate) fn row(connection: &ConnectionGroup<(&ResourceKey, &Violation)>) -> R
         Cell::Age(Some(violation.last_seen.0)),
         Cell::text(fields.direction),
         Cell::text(if violation.is_unexpected() {
-            "UnexpectedDenial"
+            "unexpected denial"
         } else {
-            violation.reason.as_str()
+            violation_reason(violation.reason)
         }),
         Cell::text(&connection.id),
     ];

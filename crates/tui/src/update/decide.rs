@@ -7,13 +7,17 @@ use crate::command::{Command, Scope, Verb};
 use crate::decision::Decision;
 use crate::dialog::{Control, Question, Step};
 use crate::line::Tone;
+use crate::list::List;
 use crate::message::Effect;
 use crate::model::Model;
 use crate::row::{Row, rule, uncovered};
 
 const NO_RULE: &str = "select a learned rule; rules written by hand are changed in the spec";
 
-/// Accepts or refuses the selected rules. Without any, resolves the selected uncovered items.
+const ESSENTIAL_RULES_STAY: &str =
+    "DNS and other infrastructure stay allowed; refuse them one by one";
+
+/// Allows or refuses the selected rules. Without any, resolves the selected uncovered items.
 pub(super) fn toggle(model: &mut Model) {
     let rows = model.review.rules.targets();
     let decisions = toggled(&rows);
@@ -24,9 +28,23 @@ pub(super) fn toggle(model: &mut Model) {
     }
 }
 
+/// Allows or refuses all shown rules, but never refuses DNS. Without any, resolves all shown rows.
 pub(super) fn toggle_all(model: &mut Model) {
-    let rows: Vec<&Row> = model.review.rules.shown().iter().map(AsRef::as_ref).collect();
-    add_to_open(model, toggled(&rows));
+    let (kept, rows): (Vec<&Row>, Vec<&Row>) = shown(&model.review.rules)
+        .into_iter()
+        .partition(|row| row.is_essential && !row.is_refused());
+    let decisions = toggled(&rows);
+    if decisions.is_empty() && rows.iter().any(|row| is_resolvable(row)) {
+        return resolve_among(model, shown);
+    }
+    let is_allowing = matches!(decisions.first(), Some(Decision::Accept(_)));
+    let has_kept = !kept.is_empty();
+    if has_kept && !is_allowing {
+        model.notify(Tone::Plain, ESSENTIAL_RULES_STAY);
+    }
+    if !has_kept || !decisions.is_empty() {
+        add_to_open(model, decisions);
+    }
 }
 
 /// Asks a question about the selected rule.
@@ -39,15 +57,19 @@ pub(super) fn ask(model: &mut Model, title: &str, question: fn(ResourceKey, Rule
 
 /// Offers the choices for the selected connections, or else for the selected suggestions.
 pub(super) fn resolve(model: &mut Model) {
+    resolve_among(model, List::targets);
+}
+
+fn resolve_among(model: &mut Model, select: fn(&List) -> Vec<&Row>) {
     let Some(object) = model.review.key.as_ref().and_then(|key| model.objects.stored(key)) else {
         return;
     };
-    let mut rows = model.review.rules.targets();
+    let mut rows = select(&model.review.rules);
     rows.retain(|row| is_resolvable(row));
     let body = match rows.as_slice() {
-        [] => return model.notify(Tone::Warning, "select an uncovered item or a suggestion"),
+        [] => return model.notify(Tone::Warning, "select an uncovered connection or a suggestion"),
         [row] => row.describe(&rule::COLUMNS, model.now),
-        several => vec![Tone::Plain.line(pluralize(several.len(), "item"))],
+        several => vec![Tone::Plain.line(pluralize(several.len(), "row"))],
     };
     let suggestions = rows.iter().filter_map(|row| row.suggestion()).cloned();
     let decisions: Vec<Decision> = suggestions.map(Decision::Allow).collect();
@@ -130,14 +152,18 @@ fn add_to_open(model: &mut Model, decisions: Vec<Decision>) {
     }
 }
 
-/// Refuses the accepted rules among `rows`. If there are none, accepts all.
+/// Refuses the allowed rules among `rows`. If there are none, allows all.
 fn toggled(rows: &[&Row]) -> Vec<Decision> {
-    let accepted = rows.iter().filter(|row| !row.is_refused()).filter_map(|row| row.rule());
-    let refusals: Vec<Decision> = accepted.cloned().map(Decision::Refuse).collect();
+    let allowed = rows.iter().filter(|row| !row.is_refused()).filter_map(|row| row.rule());
+    let refusals: Vec<Decision> = allowed.cloned().map(Decision::Refuse).collect();
     if !refusals.is_empty() {
         return refusals;
     }
     rows.iter().filter_map(|row| row.rule()).cloned().map(Decision::Accept).collect()
+}
+
+fn shown(list: &List) -> Vec<&Row> {
+    list.shown().iter().map(AsRef::as_ref).collect()
 }
 
 fn is_resolvable(row: &Row) -> bool {

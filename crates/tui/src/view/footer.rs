@@ -80,7 +80,7 @@ fn pane_hints(model: &Model) -> Vec<(&str, &'static str)> {
 /// The name of an action, or a more exact word for what it does in the focused pane.
 fn label(model: &Model, action: Action) -> &'static str {
     let exact = [
-        (Action::Toggle, model.pane == Pane::Rules, "accept/refuse"),
+        (Action::Toggle, model.pane == Pane::Rules, "allow/refuse"),
         (Action::Toggle, model.tab == Tab::Flows, "pause"),
         (Action::Toggle, model.pane == Pane::List, "mark"),
         (Action::Resolve, model.tab == Tab::Violations, "allow"),

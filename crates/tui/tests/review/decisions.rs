@@ -133,3 +133,23 @@ fn a_refusal_that_was_written_without_an_answer_can_be_taken_back() {
     review.press(REFUSE_DB).change(refuse(&api.into(), &key).unwrap());
     review.press("w").shows("skips 1 decision").press("esc space w").shows("widens");
 }
+
+#[test]
+fn all_never_refuses_dns() {
+    let mut review = Driver::new();
+    review.press("enter ++ /!old enter a").shows("refused shop/statefulset/db");
+    review.shows("allowed kube-system/dns").shows("DNS and other infrastructure stay allowed");
+    review.press("a").hides("refused shop/statefulset/db").shows("allowed kube-system/dns");
+    let mut review = Driver::new();
+    review.press("enter ++ /port:53 enter a").hides("pending");
+    review.press("space").shows("refused kube-system/dns").press("a").hides("pending");
+}
+
+#[test]
+fn all_asks_about_the_uncovered_rows_if_only_dns_has_a_rule() {
+    let mut api = proposal("api");
+    let status = api.status.as_mut().unwrap();
+    status.rules.truncate(1);
+    status.suggestions.clear();
+    Driver::new().change(api).press("enter a").shows("2 rows").shows("Deny (d)").hides("pending");
+}

@@ -4,6 +4,7 @@
 mod config;
 mod connections;
 mod decisions;
+mod dialogs;
 mod driver;
 mod live;
 mod navigation;

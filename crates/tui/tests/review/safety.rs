@@ -59,7 +59,7 @@ fn protecting_needs_the_failed_checks_and_the_name() {
         .shows("not a failed check");
     review.press("ctrl-u window,uncovered enter").checked(&[]);
     assert_eq!(review.press("y enter").shows("does not match").started(), NOTHING);
-    let flags = "--accept=window --accept-uncovered=c84854e53,cb46efd16 -n shop";
+    let flags = "--accept=window --deny-uncovered=c84854e53,cb46efd16 -n shop";
     let expected = format!("promote --protect wnpp/deployment-api-egress {flags}");
     assert_eq!(review.press("backspace api enter").started(), [expected]);
 }

@@ -134,7 +134,7 @@ impl Opening {
 
     fn of(object: &Resource, item: &UncoveredPeer) -> Self {
         let step = NextStep::of(object, item);
-        if step.command.has("--accept-uncovered") {
+        if step.command.has("--deny-uncovered") {
             Self::Impossible(step.advice)
         } else if step.command.has("--cidr") {
             Self::Network

@@ -11,7 +11,7 @@ use crate::learner::Learner;
 use crate::proposal_builder::Sorted;
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, MAX_SET_SIZE, Map, keep_smallest};
 
-const DECLARED_PORT_NOTE: &str = "direction from a declared port";
+const DECLARED_PORT_NOTE: &str = "no action needed: its start was not recorded, so the side that declares the port is the server";
 
 /// Groups of packets whose direction is unknown.
 type Ambiguous = Sorted<AmbiguousKey, AmbiguousTotals>;

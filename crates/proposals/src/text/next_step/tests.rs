@@ -60,7 +60,7 @@ fn items(reason: UncoveredReason) -> Vec<Value> {
 /// Does what the command does, with the pods behind a node port that the store would find.
 fn run(object: &Resource, command: &str) -> Resource {
     let scope = match command.split(' ').collect::<Vec<_>>()[..] {
-        ["promote", "web", "--protect", "--accept-uncovered", id, "-n", "shop"] => {
+        ["promote", "web", "--protect", "--deny-uncovered", id, "-n", "shop"] => {
             return accept_uncovered(object, Selection::Ids(&[id.to_owned()])).unwrap();
         }
         ["allow", "u1234", "--any"] => AllowScope::Any { except: Vec::new() },
