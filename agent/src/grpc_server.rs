@@ -153,15 +153,13 @@ impl Controller for LimitedService {
         &self,
         request: Request<ListCountsRequest>,
     ) -> Result<Response<ListCountsResponse>, Status> {
-        let (namespace, cache) = (request.into_inner().namespace, self.service.cache.lock());
-        let selected = cache
-            .pending
-            .last_counts
-            .iter()
-            .filter(|object| namespace.is_empty() || object.namespace == namespace);
+        let namespace = request.into_inner().namespace;
+        let waiting = self.service.cache.lock().waiting_counts().into_iter();
+        let selected =
+            waiting.filter(|object| namespace.is_empty() || object.namespace == namespace);
         let objects = selected.map(|object| ObjectCounts {
-            namespace: object.namespace.clone(),
-            name: object.name.clone(),
+            namespace: object.namespace,
+            name: object.name,
             learned_until: object.stored_until.unwrap_or_default() / 1000,
             counts: object.counts.0.iter().copied().collect(),
         });

@@ -61,6 +61,9 @@ const RESTORE_TIME: Duration = Duration::from_mins(1);
 /// How often written reports are acknowledged at the end.
 const ACKNOWLEDGE_INTERVAL: Duration = Duration::from_millis(50);
 
+/// How often it is checked whether the writers need more proposals, while some wait to be built.
+const BACKLOG_INTERVAL: Duration = Duration::from_millis(200);
+
 /// What learning needs.
 pub(crate) struct Learning {
     pub(crate) source: Arc<dyn Source>,
@@ -151,6 +154,7 @@ impl Learning {
         flushes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_open, mut records) = (true, Vec::with_capacity(BATCH));
         let (mut running, mut saving) = (RunningFlush::default(), JoinSet::new());
+        let (mut backlog_checks, mut has_backlog) = (interval(BACKLOG_INTERVAL), false);
         let mut final_state = State::Idle;
         let must_stop = loop {
             tokio::select! {
@@ -179,8 +183,15 @@ impl Learning {
                         }
                     }
                 }
+                _ = backlog_checks.tick(), if has_backlog && running.0.is_none() => {
+                    if self.cache.lock().pending.has_room_for_backlog() {
+                        flushes.reset_immediately();
+                    }
+                }
                 finished = running.finish() => {
                     term.finish_flush(finished);
+                    has_backlog = self.cache.lock().pending.has_backlog();
+                    backlog_checks.reset();
                     self.report_progress(&source, &flows);
                     self.save_counts(&mut term, &mut saving);
                     if !is_open {

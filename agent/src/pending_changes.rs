@@ -2,7 +2,11 @@
 //!
 //! The learner's counts only grow. Each write therefore adds what was counted since the one before
 //! (`ConnectionCounts`). New rules are written at once, counts alone after [`COUNTS_INTERVAL`], and
-//! violations when [`PendingChanges::release_violations`] is called. The steps of a write are:
+//! violations when [`PendingChanges::release_violations`] is called.
+//!
+//! A known flow only adds to the counts that wait ([`PendingChanges::add_counts`]). A proposal is
+//! built shortly before it is written: the API server is much slower than learning, so the others
+//! wait as keys ([`PendingChanges::choose_proposals`]). The steps of a write are:
 //!
 //! 1. [`PendingChanges::draft`] returns what there is to write.
 //! 2. [`PendingChanges::finish_draft`] removes it once it is written. After a failure it stays, and
@@ -41,6 +45,13 @@ mod saved_object;
 /// overload the API server.
 pub(crate) const COUNTS_INTERVAL: Duration = Duration::from_mins(10);
 
+/// How many built proposals may wait for their write.
+const MAX_WAITING: usize = 256;
+
+/// How many proposals a flush may build in any case, so that objects that cannot be written do not
+/// hold up the others.
+const MIN_BUILT: usize = 16;
+
 /// Whether changed counts may wait for a later flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Flush {
@@ -60,8 +71,8 @@ pub(crate) struct PendingChanges {
     flushes: u64,
     dropped_violations: u64,
     parts: SharedParts,
-    /// The counts that waited at the last flush.
-    pub(crate) last_counts: Vec<SavedObject>,
+    /// Whether the last flush left proposals for a later one.
+    has_backlog: bool,
 }
 
 // === impl PendingChanges ===
@@ -70,6 +81,80 @@ impl PendingChanges {
     /// No pending changes; an earlier leader wrote everything until `written_until`.
     pub(crate) fn new(written_until: Option<Timestamp>) -> Self {
         Self { flushed_until: written_until, ..Self::default() }
+    }
+
+    /// Records that more than counts may have changed in a proposal.
+    pub(crate) fn mark_outdated(&mut self, key: ObjectKey, subject: (Workload, Direction)) {
+        let progress = self.progress();
+        let change = self.changes.entry(key).or_default();
+        (change.subject, change.is_outdated) = (Some(subject), true);
+        change.written_before.get_or_insert(progress);
+    }
+
+    /// Adds the connections that were counted for known rules since the last flush.
+    pub(crate) fn add_counts(&mut self, key: ObjectKey, new: &Proposal, flush: Flush) {
+        let change = self.changes.entry(key).or_default();
+        change.subject.get_or_insert_with(|| (new.subject.clone(), new.direction));
+        change.add_counts(new, flush.time());
+    }
+
+    /// The subjects whose proposals this flush builds: as many as can be written soon, rules before
+    /// counts and the oldest first. `is_urgent` proposals never wait.
+    pub(crate) fn choose_proposals(
+        &mut self,
+        flush: Flush,
+        is_urgent: impl Fn(&ObjectKey) -> bool,
+    ) -> HashSet<(Workload, Direction)> {
+        let room = MAX_WAITING.saturating_sub(self.waiting_proposals()).max(MIN_BUILT);
+        let (mut chosen, mut others) = (HashSet::new(), Vec::new());
+        for (key, change) in self.changes.iter().filter(|(_, change)| change.needs_proposal(flush))
+        {
+            // Violations are written together with the counts of the same time.
+            let has_write = change.learned.is_some() || !change.violations.is_empty();
+            if flush == Flush::Final || has_write || change.is_awaited || is_urgent(key) {
+                chosen.extend(change.subject.clone());
+            } else if change.subject.is_some() {
+                others.push(change);
+            }
+        }
+        others.sort_unstable_by_key(|change| {
+            let since = change.written_before.map_or(u64::MAX, |progress| progress.flushes);
+            (since, change.counts_since)
+        });
+        self.has_backlog = others.len() > room;
+        chosen.extend(others.into_iter().take(room).filter_map(|change| change.subject.clone()));
+        chosen
+    }
+
+    /// Records that the learner has no proposal for a chosen subject, which is deleted for example.
+    pub(crate) fn mark_without_proposal(&mut self, key: &ObjectKey) {
+        if let Some(change) = self.changes.get_mut(key) {
+            (change.is_outdated, change.lacks_proposal) = (false, true);
+            change.clear_progress_if_written();
+        }
+    }
+
+    /// Whether the last flush left proposals for a later one.
+    pub(crate) fn has_backlog(&self) -> bool {
+        self.has_backlog
+    }
+
+    /// Whether the next flush should begin early, since the writers will soon have nothing to do.
+    pub(crate) fn has_room_for_backlog(&self) -> bool {
+        self.has_backlog && self.waiting_proposals() <= MAX_WAITING / 4
+    }
+
+    /// Whether counts that were due at `time` are not written yet.
+    pub(crate) fn has_counts_due_at(&self, time: Instant) -> bool {
+        let mut changes = self.changes.values().filter(|change| !change.is_given_up);
+        changes.any(|change| change.has_due_counts(Flush::Periodic(time)))
+    }
+
+    fn waiting_proposals(&self) -> usize {
+        self.changes
+            .values()
+            .filter(|change| change.learned.is_some() && !change.is_refused)
+            .count()
     }
 
     /// Adds the current state of a proposal, observed until `until`. Returns whether there is
@@ -83,6 +168,7 @@ impl PendingChanges {
     ) -> bool {
         let progress = self.progress();
         let change = self.changes.entry(key).or_default();
+        (change.is_outdated, change.lacks_proposal) = (false, false);
         let counts = proposal.counts();
         if std::mem::take(&mut change.has_expired_rules) {
             for known in change.deleted_counts.iter_mut().chain([&mut change.written_counts]) {
@@ -98,15 +184,17 @@ impl PendingChanges {
             || (change.is_absent && has_new_counts);
         if has_new_counts {
             change.counts_since.get_or_insert_with(|| flush.time());
+        } else {
+            change.counts_since = None;
         }
-        if change.flushed.as_ref().is_none_or(|(flushed, _)| *flushed != total) {
-            change.flushed = has_new_counts.then(|| (total, counts.clone()));
-        }
-        let is_due = change.counts_since.is_some_and(|since| flush.includes_counts(since));
+        change.flushed = has_new_counts.then(|| (total, counts.clone()));
+        let is_due = change.has_due_counts(flush);
         if !must_compare && !is_due && change.learned.is_none() {
+            change.clear_progress_if_written();
             return false;
         }
-        if must_compare || is_due {
+        // The counts of a periodic flush are saved elsewhere, and that must not wait for them.
+        if must_compare || (is_due && flush == Flush::Final) {
             change.written_before.get_or_insert(progress);
         }
         let proposal = self.parts.pack(proposal);
@@ -136,23 +224,18 @@ impl PendingChanges {
         objects
     }
 
-    /// The subjects whose proposals a flush has to add even if they have not changed.
-    pub(crate) fn needed_proposals(
-        &self,
-        flush: Flush,
-    ) -> impl Iterator<Item = (Workload, Direction)> {
-        self.changes
-            .values()
-            .filter(move |change| change.needs_proposal(flush))
-            .filter_map(|change| change.subject.clone())
-    }
-
-    /// The keys whose proposals wait to be written.
-    pub(crate) fn learned_keys(&self) -> impl Iterator<Item = ObjectKey> {
-        self.changes
-            .iter()
-            .filter(|(_, change)| change.learned.is_some())
-            .map(|(key, _)| key.clone())
+    /// The keys to queue at the end of a flush: those with a proposal to write, and those that were
+    /// awaited.
+    pub(crate) fn take_keys_to_queue(&mut self) -> Vec<ObjectKey> {
+        let mut keys = Vec::new();
+        for (key, change) in &mut self.changes {
+            let was_awaited = !change.is_outdated && std::mem::take(&mut change.is_awaited);
+            if change.learned.is_some() || was_awaited {
+                keys.push(key.clone());
+            }
+        }
+        keys.sort_unstable();
+        keys
     }
 
     /// Whether a change is left out because the API server keeps refusing it.
@@ -262,11 +345,13 @@ impl PendingChanges {
         Draft { learned, violations, until: self.flushed_until, stored_until }
     }
 
-    /// Whether drafts of that key leave out what was learned, because its flush is not finished.
-    /// The end of the flush queues the key.
-    pub(crate) fn awaits_flush(&self, key: &ObjectKey) -> bool {
-        let learned = self.changes.get(key).and_then(|change| change.learned.as_ref());
-        learned.is_some_and(|learned| learned.until > self.flushed_until)
+    /// Whether drafts of that key leave out what was learned, because its proposal is not built or
+    /// its flush is not finished. The end of a flush then queues the key.
+    pub(crate) fn awaits_flush(&mut self, key: &ObjectKey) -> bool {
+        let Some(change) = self.changes.get_mut(key) else { return false };
+        change.is_awaited |= change.is_outdated;
+        change.is_outdated
+            || change.learned.as_ref().is_some_and(|learned| learned.until > self.flushed_until)
     }
 
     /// Removes the latest draft of that key, which is written or need not be. Returns the written
@@ -335,7 +420,7 @@ impl PendingChanges {
     pub(crate) fn give_up(&mut self, key: &ObjectKey) {
         let Some(change) = self.changes.get_mut(key) else { return };
         change.is_given_up = true;
-        change.written_before = None;
+        change.written_before.take_if(|_| !change.is_outdated);
         if let Some(learned) = change.learned.take() {
             change.compared_hash = Some(learned.content_hash);
         }

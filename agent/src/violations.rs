@@ -80,14 +80,13 @@ pub(crate) fn monitored_policies(cache: &ObjectCache, backend: Backend) -> Vec<M
 }
 
 impl ViolationTracker {
-    /// Evaluates what was learned since the last call. Returns the violations by policy, and the
-    /// funnel of `result`, in which all observations that were ever violations are counted as such.
+    /// Evaluates what was learned since the last call. Returns the violations by policy.
     pub(crate) fn evaluate(
         &mut self,
         index: &RwLock<Index>,
         policies: &[MonitoredPolicy],
         mut result: LearningResult,
-    ) -> (HashMap<ObjectKey, Vec<Violation>>, Funnel) {
+    ) -> HashMap<ObjectKey, Vec<Violation>> {
         let funnel = result.funnel.clone();
         if mem::take(&mut self.has_expired) {
             let keys: HashSet<u64> = result
@@ -117,7 +116,7 @@ impl ViolationTracker {
         let unexpected = denied.iter().filter(|denied| denied.is_unexpected);
         self.differences.unexpected += unexpected.map(|denied| denied.edge.count).sum::<u64>();
         self.add_reclassified(&funnel, &result.funnel);
-        (violations_by_policy(&denied, self.keeps_repeats), self.reclassify(funnel))
+        violations_by_policy(&denied, self.keeps_repeats)
     }
 
     /// Reduces `result` to what was counted since the last call.
@@ -197,7 +196,7 @@ impl ViolationTracker {
 
     /// Counts violations as such in the learner's funnel. The learner may have changed the outcome
     /// of an observation since, so no outcome gets below 0.
-    fn reclassify(&self, mut funnel: Funnel) -> Funnel {
+    pub(crate) fn reclassify(&self, mut funnel: Funnel) -> Funnel {
         let mut violations = take(&mut funnel.learned, self.reclassified.learned);
         violations += take(&mut funnel.uncovered, self.reclassified.uncovered);
         for (reason, count) in &self.reclassified.skipped {

@@ -43,6 +43,7 @@ impl Expiry {
         let is_written = |flushes, since: Instant| {
             let cache = cache.lock();
             cache.pending.written_flushes() >= flushes
+                && !cache.pending.has_counts_due_at(since)
                 && (!cache.pending.has_given_up() || now >= since + REFUSAL_TIME)
         };
         match mem::take(self) {

@@ -1,14 +1,14 @@
 //! Finds what changed since the last flush, while learning continues.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
 use netenf_learn::name::policy_name;
-use netenf_learn::proposal::{Funnel, LearningResult, Proposal};
-use netenf_learn::{BuildCache, Snapshot};
+use netenf_learn::proposal::{LearningResult, Proposal};
+use netenf_learn::{BuildCache, Change, Direction, Snapshot, Timestamp, Workload};
 use netenf_objects::Index;
 
 use super::Learning;
@@ -33,6 +33,8 @@ pub(super) struct FlushTask {
     pub(super) flush: Flush,
     /// Whether the counts that wait are saved.
     pub(super) saves_counts: bool,
+    /// Whether the source has no more records. No proposal is then left for a later flush.
+    pub(super) has_ended: bool,
 }
 
 /// What the next flush needs of a finished one.
@@ -51,28 +53,23 @@ pub(super) struct FinishedFlush {
 impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
-    pub(super) fn run(self) -> FinishedFlush {
-        let Self { learning, snapshot, mut violations, mut built, receipts, flush, saves_counts } =
-            self;
+    pub(super) fn run(mut self) -> FinishedFlush {
         let started = Instant::now();
+        let result = self.add_changes();
+        let (until, proposals) = (result.window.map(|(_, last)| last), result.proposal_count);
+        let violations_by_policy = evaluate(&self.learning, &mut self.violations, result);
+        let chosen = self.learning.cache.lock().pending.choose_proposals(self.flush, |key| {
+            self.has_ended || violations_by_policy.get(key).is_some_and(|found| !found.is_empty())
+        });
+        self.add_proposals(&chosen, until);
+        let Self { learning, snapshot, mut violations, built, receipts, saves_counts, .. } = self;
+        let (funnel, edges) =
+            (violations.reclassify(built.funnel(&snapshot)), built.working_edges());
         let has_waiting_attempts = snapshot.has_waiting_attempts();
-        let limits = learning.config.limits;
-        built.require(learning.cache.lock().pending.needed_proposals(flush));
-        let mut proposals = snapshot.changed_proposals(&mut built);
-        let until = proposals.window().map(|(_, last)| last);
-        for proposal in proposals.by_ref() {
-            let key = key_of(&proposal);
-            // Locked for each proposal, so that other threads do not wait until all are built.
-            learning.cache.lock().pending.add_proposal(key, proposal, (limits, until), flush);
-        }
-        let result = proposals.finish();
         drop(snapshot);
-        let (edges, proposals) = (built.working_edges(), result.proposal_count);
-        let (violations_by_policy, funnel) = evaluate(&learning, &mut violations, result);
         report_drops(&learning, &std::mem::take(&mut violations.new_drops));
         let mut cache = learning.cache.lock();
-        let mut changed: Vec<_> = cache.pending.learned_keys().collect();
-        changed.sort_unstable();
+        let mut changed = cache.pending.take_keys_to_queue();
         for (key, violations) in violations_by_policy {
             let is_urgent = cache
                 .outline(&key)
@@ -84,8 +81,7 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
-        cache.pending.last_counts = cache.waiting_counts();
-        let waiting = saves_counts.then(|| cache.pending.last_counts.clone());
+        let waiting = saves_counts.then(|| cache.waiting_counts());
         drop(cache);
         learning.enqueue(changed);
         learning.status.set_learned(&funnel, edges, until, now());
@@ -99,6 +95,33 @@ impl FlushTask {
             objects,
         });
         FinishedFlush { violations, built, receipts, counts, has_waiting_attempts }
+    }
+
+    /// Adds new counts to the pending changes, and marks the proposals in which more has changed.
+    fn add_changes(&mut self) -> LearningResult {
+        // Locked for each change, so that other threads do not wait until all are found.
+        let cache = &self.learning.cache;
+        self.built.update(&self.snapshot, |change| match change {
+            Change::Counts(new) => cache.lock().pending.add_counts(key_of(new), new, self.flush),
+            Change::Content(workload, direction) => {
+                let key = key_of_subject(workload, direction);
+                cache.lock().pending.mark_outdated(key, (workload.clone(), direction));
+            }
+        })
+    }
+
+    /// Builds the chosen proposals, and adds them to the pending changes.
+    fn add_proposals(&mut self, chosen: &HashSet<(Workload, Direction)>, until: Option<Timestamp>) {
+        let (cache, limits) = (&self.learning.cache, self.learning.config.limits);
+        let mut missing = chosen.clone();
+        self.built.build(&self.snapshot, chosen, |proposal| {
+            missing.remove(&(proposal.subject.clone(), proposal.direction));
+            let key = key_of(&proposal);
+            cache.lock().pending.add_proposal(key, proposal, (limits, until), self.flush);
+        });
+        for (workload, direction) in missing {
+            cache.lock().pending.mark_without_proposal(&key_of_subject(&workload, direction));
+        }
     }
 }
 
@@ -132,11 +155,11 @@ pub(super) fn evaluate(
     learning: &Learning,
     violations: &mut ViolationTracker,
     result: LearningResult,
-) -> (HashMap<ObjectKey, Vec<Violation>>, Funnel) {
+) -> HashMap<ObjectKey, Vec<Violation>> {
     let policies = monitored_policies(&learning.cache.lock(), learning.backend);
     violations.keeps_repeats = learning.sockets.is_some()
         || learning.source.provider() == netenf_proto::netenf::v1::Provider::Calico;
-    let (mut found, funnel) = violations.evaluate(&learning.index, &policies, result);
+    let mut found = violations.evaluate(&learning.index, &policies, result);
     let cache = learning.cache.lock();
     for (key, violations) in &mut found {
         // A connection that stays open may have been counted before the policy existed.
@@ -148,13 +171,16 @@ pub(super) fn evaluate(
             violation.count = violation.count.max(1);
         }
     }
-    (found, funnel)
+    found
 }
 
 /// The key of the objects for the proposal's workload and direction.
 pub(super) fn key_of(proposal: &Proposal) -> ObjectKey {
-    let subject = &proposal.subject;
-    ObjectKey::new(&*subject.namespace, policy_name(subject, proposal.direction))
+    key_of_subject(&proposal.subject, proposal.direction)
+}
+
+fn key_of_subject(workload: &Workload, direction: Direction) -> ObjectKey {
+    ObjectKey::new(&*workload.namespace, policy_name(workload, direction))
 }
 
 /// Whether the policy's status has the violation, acknowledged or not.

@@ -238,7 +238,7 @@ impl Term {
         self.built = BuildCache::default();
         let mut result = self.learner.result();
         let proposals = mem::take(&mut result.proposals);
-        let (violations, _) = evaluate(&self.learning, &mut self.violations, result);
+        let violations = evaluate(&self.learning, &mut self.violations, result);
         // An earlier leader has counted these, and published their Events.
         self.learning.drops.add(&mem::take(&mut self.violations.new_drops));
         let mut cache = self.learning.cache.lock();
@@ -304,16 +304,16 @@ impl Term {
         if has_ended {
             self.built.refresh_all();
         }
-        has_news |= duty != Duty::None || self.built.has_outdated();
+        has_news |= duty != Duty::None
+            || self.built.has_outdated()
+            || self.learning.cache.lock().pending.has_backlog();
         let saves_counts = self.has_new_counts
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;
         if has_news || saves_counts {
-            return Some(self.flush_task(
-                flush,
-                saves_counts,
-                expects_answers.then_some(ANSWER_DELAY),
-            ));
+            let task =
+                self.flush_task(flush, saves_counts, expects_answers.then_some(ANSWER_DELAY));
+            return Some(FlushTask { has_ended, ..task });
         }
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
@@ -416,6 +416,7 @@ impl Term {
             receipts: mem::take(&mut self.received),
             flush,
             saves_counts,
+            has_ended: false,
         }
     }
 

@@ -23,6 +23,12 @@ pub(super) struct PendingChange {
     pub(super) subject: Option<(Workload, Direction)>,
     /// The counts that the stored object lacks; `None` after it has got some.
     pub(super) waiting: Option<WaitingCounts>,
+    /// Whether more than counts may have changed since its proposal was last built.
+    pub(super) is_outdated: bool,
+    /// Whether a promotion waits until the proposal is built.
+    pub(super) is_awaited: bool,
+    /// Whether the learner had no proposal for it when it was last asked.
+    pub(super) lacks_proposal: bool,
     /// Whether the learner may have removed rules since the last proposal.
     pub(super) has_expired_rules: bool,
     /// Content hash of the proposal that was last compared with the stored object.
@@ -89,13 +95,36 @@ pub(super) struct UnansweredWrite {
 // === impl PendingChange ===
 
 impl PendingChange {
-    /// Whether a flush has to add its proposal even if nothing new was learned for it.
+    /// Whether a flush has to build its proposal.
     pub(super) fn needs_proposal(&self, flush: Flush) -> bool {
-        let is_due = self.counts_since.is_some_and(|since| flush.includes_counts(since));
-        let is_queued = self.learned.as_ref().is_some_and(|learned| learned.is_due);
-        self.is_stale
-            || (is_due && !is_queued)
-            || (self.flushed.is_some() && (self.is_absent || self.waiting.is_none()))
+        let is_queued_for_counts = self.learned.as_ref().is_some_and(|learned| learned.is_due);
+        let must_compare =
+            self.is_stale || (self.flushed.is_some() && (self.is_absent || self.waiting.is_none()));
+        self.is_outdated
+            || (self.has_due_counts(flush) && !is_queued_for_counts)
+            || (must_compare && self.learned.is_none() && !self.lacks_proposal)
+    }
+
+    /// Whether counts have waited long enough to be written.
+    pub(super) fn has_due_counts(&self, flush: Flush) -> bool {
+        !self.lacks_proposal && self.counts_since.is_some_and(|since| flush.includes_counts(since))
+    }
+
+    /// Adds the new connections of known rules.
+    pub(super) fn add_counts(&mut self, new: &Proposal, now: Instant) {
+        self.counts_since.get_or_insert(now);
+        // After a write that lacked the latest counts, only a whole proposal shows what waits.
+        if self.waiting.is_some() || self.flushed.is_none() {
+            let added = WaitingCounts::new(new, &ConnectionCounts::default());
+            self.waiting = Some(self.waiting.take().unwrap_or_default().plus(&added));
+        }
+        let (total, counts) =
+            self.flushed.get_or_insert_with(|| (self.written_total, self.written_counts.clone()));
+        *total = total.wrapping_add(1);
+        counts.add_to_known(&new.counts());
+        // A proposal that waits must have all counts until the time that it is written with. The
+        // rules of a deleted object return with their next connection.
+        self.is_outdated |= self.learned.is_some() || self.deleted_counts.is_some();
     }
 
     /// Whether something has yet to be written.
@@ -142,7 +171,8 @@ impl PendingChange {
 
     /// Clears `written_before` if nothing waits.
     pub(super) fn clear_progress_if_written(&mut self) {
-        if self.learned.is_none() && self.violations.is_empty() {
+        let has_violations = !self.violations.is_empty() || !self.drafted_violations.is_empty();
+        if self.learned.is_none() && !self.is_outdated && !has_violations {
             self.written_before = None;
         }
     }

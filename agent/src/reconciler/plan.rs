@@ -92,7 +92,7 @@ impl Reconciler {
         if !is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
             return plan;
         }
-        let steps = self.plan_requested(&cache, stored, &cluster);
+        let steps = self.plan_requested(&mut cache, stored, &cluster);
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
@@ -155,7 +155,7 @@ impl Reconciler {
     /// Plans promotion, acknowledgements, the native policy and the status.
     fn plan_requested(
         &self,
-        cache: &ObjectCache,
+        cache: &mut ObjectCache,
         Stored { key, proposal, policy }: Stored<'_>,
         cluster: &ClusterState,
     ) -> Vec<Step> {
@@ -163,10 +163,10 @@ impl Reconciler {
         let refusal = refusal.as_deref();
         // A promotion copies the proposal's status, so what was learned is written first. The label
         // itself makes that write fail if it is set between the writes of spec and status.
-        if let Some(proposal) = proposal.filter(|_| !cache.pending.awaits_flush(key)) {
+        if let Some(proposal) = proposal {
             let state = reconcile::ProposalState { proposal, policy, refusal, now: &now };
             let steps = reconcile::reconcile_proposal(&state);
-            if !steps.is_empty() {
+            if !steps.is_empty() && !cache.pending.awaits_flush(key) {
                 return steps;
             }
         }

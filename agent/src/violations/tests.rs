@@ -44,7 +44,9 @@ impl Fixture {
             self.learner.observe(observation);
         }
         let result = self.learner.result();
-        let (violations, funnel) = self.tracker.evaluate(&RwLock::default(), policies, result);
+        let funnel = result.funnel.clone();
+        let violations = self.tracker.evaluate(&RwLock::default(), policies, result);
+        let funnel = self.tracker.reclassify(funnel);
         assert_eq!(funnel.total(), funnel.received, "{funnel:?}");
         (ports_and_counts(&violations), funnel)
     }

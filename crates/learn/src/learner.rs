@@ -93,6 +93,8 @@ pub struct Learner<D> {
     pub(crate) first_observed: Option<Timestamp>,
     pub(crate) last_observed: Option<Timestamp>,
     last_success: Option<Timestamp>,
+    /// How many snapshots were taken.
+    pub(crate) snapshots: u64,
 }
 
 /// A node that reports observations.
@@ -161,6 +163,7 @@ impl<D: ClusterLookup> Learner<D> {
             first_observed: None,
             last_observed: None,
             last_success: None,
+            snapshots: 0,
         }
     }
 

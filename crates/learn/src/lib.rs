@@ -76,7 +76,7 @@ pub use observation::{
 };
 pub use peer_type::PeerType;
 pub use proposal_builder::{
-    BuildCache, Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint,
+    BuildCache, Change, Proposals, Traffic, TrafficState, client_in_rules, describe_endpoint,
     resolve_endpoint,
 };
 pub use resolve::hidden_client::is_node_or_router;

@@ -9,6 +9,9 @@
 //!
 //! Drafts use the most memory, so there is only one at a time: [`Proposals`] is an iterator that
 //! does the first three steps once, and the last step for each proposal.
+//!
+//! A program that learns continuously takes the same steps for a part of the traffic: see
+//! [`BuildCache`].
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -17,7 +20,7 @@ use std::sync::Arc;
 use crate::cluster_lookup::ClusterLookup;
 use crate::gap::{NodeNames, gaps_of_missing, without_cluster};
 use crate::identity::Workload;
-use crate::learner::{Learner, Snapshot};
+use crate::learner::Learner;
 use crate::observation::Direction;
 use crate::proposal::{Denial, Funnel, LearningResult, Proposal};
 use crate::reporting::MissingReports;
@@ -37,10 +40,10 @@ mod small_map;
 mod traffic;
 mod unassigned;
 
-pub use build_cache::BuildCache;
+pub use build_cache::{BuildCache, Change};
 pub use traffic::{Traffic, TrafficState, client_in_rules, describe_endpoint, resolve_endpoint};
 
-use assignment::{Assigner, Assignments, Subject};
+use assignment::{Assigner, Assignments, Infrastructure, Subject};
 use draft::{Draft, UncoveredKey};
 use identity_group::IdentityGroups;
 use unassigned::UnassignedTraffic;
@@ -52,8 +55,6 @@ pub struct Proposals<'a, D> {
     learner: &'a Learner<D>,
     assigner: Assigner<'a, D>,
     assignments: Assignments,
-    /// Set if only the changed proposals are built.
-    cache: Option<&'a mut BuildCache>,
     /// The index of the next proposal.
     next: usize,
     /// How many uncovered entries the returned proposals had.
@@ -77,7 +78,9 @@ impl<D: ClusterLookup> Learner<D> {
     /// Builds the proposals of all observations so far, one at a time. More observations can
     /// follow.
     pub fn proposals(&self) -> Proposals<'_, D> {
-        self.build(None)
+        let (assigner, funnel) = self.assigner();
+        let denials = denial::merge(self, assigner.groups(), |_, _| true);
+        Proposals { funnel, ..self.build(assigner, denials, |_| true) }
     }
 
     /// The expired outcomes with those of the identities that are not kept, and the subjects of the
@@ -101,27 +104,29 @@ impl<D: ClusterLookup> Learner<D> {
         let context = self.count_context();
         self.connections.for_each(|connection| totals.to_mut().add(connection, &context));
         let groups = IdentityGroups::new(self);
-        let merged = edge::merge(self, &groups, &totals, |_| true);
-        (Assigner::new(self, Arc::new(groups), merged, std::iter::empty()), self.funnel(&totals))
+        let merged = edge::merge(self, &groups, &totals, |_, _| true);
+        let edges = merged.edges.iter().map(|(key, _)| *key);
+        let infrastructure = Infrastructure::find(self, &groups, edges);
+        (Assigner::new(self, Arc::new(groups), merged, infrastructure), self.funnel(&totals))
     }
 
-    fn build<'a>(&'a self, mut cache: Option<&'a mut BuildCache>) -> Proposals<'a, D> {
-        let (assigner, funnel) = match &mut cache {
-            Some(cache) => (cache.start(self), self.funnel(&self.connection_totals)),
-            None => self.assigner(),
-        };
-        let denials = denial::merge(self, assigner.groups());
+    /// Starts to build the proposals of the chosen subjects, whose traffic `assigner` has.
+    fn build<'a>(
+        &'a self,
+        assigner: Assigner<'a, D>,
+        denials: Vec<Denial>,
+        is_built: impl Fn(Subject) -> bool,
+    ) -> Proposals<'a, D> {
         let mut unassigned = UnassignedTraffic::default();
-        let assignments = assigner.assign_all(&mut unassigned, cache.as_deref());
+        let assignments = assigner.assign_all(&mut unassigned, is_built);
         Proposals {
             learner: self,
             assigner,
             assignments,
-            cache,
             next: 0,
             uncovered_count: 0,
             unassigned,
-            funnel,
+            funnel: Funnel::default(),
             denials,
             missing: self.missing_reports(),
             reporting_nodes: self.node_reports.reporting(&NodeNames::default()),
@@ -153,17 +158,6 @@ impl<D: ClusterLookup> Learner<D> {
     }
 }
 
-// === impl Snapshot ===
-
-impl<D: ClusterLookup> Snapshot<D> {
-    /// Builds the proposals that changed since the last build with this `cache`, which must have been
-    /// finished. The result has all counters and denials, but only the edges, the unassigned traffic and
-    /// the uncovered entries of what changed.
-    pub fn changed_proposals<'a>(&'a self, cache: &'a mut BuildCache) -> Proposals<'a, D> {
-        self.learner().build(Some(cache))
-    }
-}
-
 // === impl Proposals ===
 
 impl<D: ClusterLookup> Proposals<'_, D> {
@@ -181,17 +175,10 @@ impl<D: ClusterLookup> Proposals<'_, D> {
     pub fn finish(mut self) -> LearningResult {
         let proposals = self.by_ref().collect();
         let window = self.window();
-        let Self { learner, assigner, assignments, mut funnel, cache, .. } = self;
-        let edges = assigner.observed_edges(&assignments, |edge| {
-            cache.as_ref().is_none_or(|cache| cache.is_listed(edge))
-        });
-        let count = match cache {
-            Some(cache) => cache.finish(&assigner, &assignments, &mut funnel),
-            None => {
-                assigner.assigned(&assignments).for_each(|traffic| traffic.count(&mut funnel));
-                assignments.proposal_count()
-            }
-        };
+        let Self { learner, assigner, assignments, mut funnel, .. } = self;
+        let edges = assigner.observed_edges(assignments.outcomes());
+        assigner.count(&assignments, &mut funnel);
+        let count = assignments.proposal_count();
         let over_limit = count.saturating_sub(learner.config.limits.proposals);
         LearningResult {
             proposals,
@@ -202,7 +189,7 @@ impl<D: ClusterLookup> Proposals<'_, D> {
             funnel,
             edges,
             denials: self.denials,
-            audited: denial::merge_audited(learner, assigner.groups()),
+            audited: denial::merge_audited(learner, assigner.groups(), |_, _| true),
             nodes: learner.node_reports.states().collect(),
             entries_over_limit: learner.entries_over_limit.clone(),
             window,

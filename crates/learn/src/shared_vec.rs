@@ -8,7 +8,7 @@ use std::sync::Arc;
 const CHUNK: usize = 256;
 
 /// A list that is cheap to copy, however long it is. Changing an item that a copy shares copies
-/// only that item.
+/// only that item. It records which items are changed between two copies.
 #[derive(Debug, Clone)]
 pub(crate) struct SharedVec<T> {
     /// All chunks except the last one are full.
@@ -20,6 +20,8 @@ struct Chunk<T> {
     items: Arc<Vec<T>>,
     /// What replaces some of them because they were shared, sorted by position.
     changed: Vec<(usize, T)>,
+    /// A bit for each item that was added or borrowed mutably since the last copy.
+    touched: [u64; CHUNK / 64],
 }
 
 /// The items in their order.
@@ -45,6 +47,14 @@ impl<T> SharedVec<T> {
     pub(crate) fn iter(&self) -> Iter<'_, T> {
         Iter { list: self, positions: 0..self.len() }
     }
+
+    /// Of a result of [`Self::share`]: the positions that may differ from the copy before.
+    pub(crate) fn touched(&self) -> impl Iterator<Item = usize> {
+        let words = self.chunks.iter().flat_map(|chunk| chunk.touched).enumerate();
+        words.filter(|(_, word)| *word != 0).flat_map(|(number, word)| {
+            (0..64).filter(move |bit| word & (1 << bit) != 0).map(move |bit| number * 64 + bit)
+        })
+    }
 }
 
 impl<T: Clone> SharedVec<T> {
@@ -55,10 +65,14 @@ impl<T: Clone> SharedVec<T> {
     }
 
     pub(crate) fn push(&mut self, item: T) {
-        match self.chunks.last_mut() {
-            Some(last) if last.items.len() < CHUNK => last.own().push(item),
-            _ => self.chunks.push(Chunk { items: Arc::new(vec![item]), changed: Vec::new() }),
+        let index = self.len();
+        if index.is_multiple_of(CHUNK) {
+            let (items, touched) = (Arc::default(), [0; CHUNK / 64]);
+            self.chunks.push(Chunk { items, changed: Vec::new(), touched });
         }
+        let chunk = &mut self.chunks[index / CHUNK];
+        chunk.own().push(item);
+        chunk.touch(index % CHUNK);
     }
 
     /// A copy that shares all items.
@@ -66,7 +80,11 @@ impl<T: Clone> SharedVec<T> {
         for chunk in self.chunks.iter_mut().filter(|chunk| !chunk.changed.is_empty()) {
             chunk.own();
         }
-        self.clone()
+        let copy = self.clone();
+        for chunk in &mut self.chunks {
+            chunk.touched.fill(0);
+        }
+        copy
     }
 }
 
@@ -82,6 +100,7 @@ impl<T> Index<usize> for SharedVec<T> {
 impl<T: Clone> IndexMut<usize> for SharedVec<T> {
     fn index_mut(&mut self, index: usize) -> &mut T {
         let (chunk, position) = (&mut self.chunks[index / CHUNK], index % CHUNK);
+        chunk.touch(position);
         if Arc::strong_count(&chunk.items) == 1 || chunk.changed.len() >= CHUNK / 2 {
             return &mut chunk.own()[position];
         }
@@ -117,6 +136,10 @@ impl<'a, T> Iterator for Iter<'a, T> {
 // === impl Chunk ===
 
 impl<T> Chunk<T> {
+    fn touch(&mut self, position: usize) {
+        self.touched[position / 64] |= 1 << (position % 64);
+    }
+
     fn find_changed(&self, position: usize) -> Result<usize, usize> {
         self.changed.binary_search_by_key(&position, |(own, _)| *own)
     }
@@ -157,6 +180,11 @@ mod tests {
                 expected.push(9);
                 assert!(copy.iter().eq(&earlier) && list.iter().eq(&expected), "{changes} changes");
             }
+            list.share();
+            list[CHUNK + 65] += 0;
+            list.push(7);
+            expected.push(7);
+            assert!(list.share().touched().eq([CHUNK + 65, expected.len() - 1]));
             list.retain(|number| *number % 2 == 0);
             assert!(list.iter().eq(expected.iter().filter(|number| *number % 2 == 0)));
         }

@@ -59,8 +59,7 @@ fn a_snapshot_of_a_large_cluster_copies_little() {
     let changed = allocation_counter::measure(|| observe_all(&mut learner, 1_800_000_001));
     let extra = taken.bytes_current + changed.bytes_current;
     assert!(extra < learned.bytes_current, "{extra} more bytes than {learned:?}");
-    let result =
-        snapshot.unwrap().changed_proposals(&mut netenf_learn::BuildCache::default()).finish();
-    assert!(result.proposals.iter().all(|proposal| proposal.connection_count() < 100));
+    let result = netenf_learn::BuildCache::default().update(&snapshot.unwrap(), |_| {});
+    assert!(!result.edges.is_empty() && result.edges.iter().all(|edge| edge.observations == 1));
     assert_eq!(result.funnel.received, u64::from(EDGES));
 }

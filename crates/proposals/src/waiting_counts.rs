@@ -41,6 +41,20 @@ impl WaitingCounts {
         Self(rules.chain(uncovered).collect())
     }
 
+    /// These counts together with later ones.
+    #[must_use]
+    pub fn plus(&self, later: &Self) -> Self {
+        let (mut sum, mut is_raised) = (self.0.to_vec(), vec![false; self.0.len()]);
+        for &(key, count) in later.0.iter() {
+            // A peer with several rules has an entry for each, and all have the same key.
+            match (0..is_raised.len()).find(|at| sum[*at].0 == key && !is_raised[*at]) {
+                Some(at) => (sum[at].1, is_raised[at]) = (sum[at].1.saturating_add(count), true),
+                None => sum.push((key, count)),
+            }
+        }
+        Self(sum.into())
+    }
+
     /// Whether there are no connections.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()

@@ -291,8 +291,20 @@ fn the_changed_proposals_of_all_flushes_are_those_of_one_build() {
         let (records, mut latest) = (records(&case), std::collections::BTreeMap::new());
         let mut edges = std::collections::BTreeMap::new();
         let all = learn(&case, &records[..records.len().min(60)], |learner| {
-            let (changed, all) =
-                (learner.snapshot(None).changed_proposals(&mut cache).finish(), learner.result());
+            let (snapshot, all) = (learner.snapshot(None), learner.result());
+            let mut subjects = std::collections::HashSet::new();
+            let mut changed = cache.update(&snapshot, |change| {
+                subjects.insert(match change {
+                    netenf_learn::Change::Counts(new) => (new.subject.clone(), new.direction),
+                    netenf_learn::Change::Content(workload, direction) => {
+                        (workload.clone(), direction)
+                    }
+                });
+            });
+            // The counts of denials change no proposal by themselves.
+            let denied = all.proposals.iter().filter(|proposal| !proposal.denials.is_empty());
+            subjects.extend(denied.map(|proposal| (proposal.subject.clone(), proposal.direction)));
+            cache.build(&snapshot, &subjects, |proposal| changed.proposals.push(proposal));
             let [listed, expected] = [&changed, &all].map(|result| {
                 let mut totals = std::collections::BTreeMap::<u64, u64>::new();
                 for edge in &result.edges {
@@ -306,7 +318,7 @@ fn the_changed_proposals_of_all_flushes_are_those_of_one_build() {
                 "{}",
                 case.display()
             );
-            assert_eq!(changed.funnel, all.funnel, "{}", case.display());
+            assert_eq!(cache.funnel(&snapshot), all.funnel, "{}", case.display());
             for proposal in changed.proposals {
                 latest.insert((proposal.subject.clone(), proposal.direction), parts.pack(proposal));
             }

@@ -258,6 +258,7 @@ impl<D: ClusterLookup> Learner<D> {
         }
         let id = u32::try_from(self.identities.len()).map_err(|_| SkipReason::Limit)?;
         self.identity_ids.insert(identity.clone(), id);
+        self.outside_addresses.add(&identity);
         self.identities.push(IdentityRecord::new(identity));
         Ok(id)
     }

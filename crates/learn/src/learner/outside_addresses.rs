@@ -22,25 +22,34 @@ pub(super) struct OutsideAddresses {
     private: usize,
 }
 
+impl OutsideAddresses {
+    /// Counts a new identity, if it is an outside address.
+    pub(super) fn add(&mut self, identity: &Identity) {
+        match identity {
+            Identity::External(address) if is_private(*address) => self.private += 1,
+            Identity::External(_) => self.public += 1,
+            _ => {}
+        }
+    }
+}
+
 impl<D: ClusterLookup> Learner<D> {
     /// Takes its address from an outside endpoint if it is new, and there are too many.
     pub(super) fn limit_outside_address(
-        &mut self,
+        &self,
         resolved: ResolvedIdentity,
         endpoint: &FlowEndpoint,
     ) -> ResolvedIdentity {
         let Identity::External(address) = resolved.identity else { return resolved };
+        let OutsideAddresses { public, private } = self.outside_addresses;
+        if (if is_private(address) { private } else { public }) < self.config.limits.addresses {
+            return resolved;
+        }
         // A rule may follow from a domain name, and a link-local address may be the DNS server.
         let is_needed = !endpoint.names.is_empty()
             || self.dns_names.contains_key(&address)
             || is_link_local(address);
         if is_needed || self.identity_ids.contains_key(&resolved.identity) {
-            return resolved;
-        }
-        let kept = &mut self.outside_addresses;
-        let count = if is_private(address) { &mut kept.private } else { &mut kept.public };
-        if *count < self.config.limits.addresses {
-            *count += 1;
             return resolved;
         }
         ResolvedIdentity { note: Some(NOTE), ..ResolvedIdentity::new(Identity::Unknown) }
@@ -53,6 +62,10 @@ impl<D: ClusterLookup> Learner<D> {
         source: u32,
         destination: u32,
     ) {
+        let OutsideAddresses { public, private } = self.outside_addresses;
+        if public.max(private) < self.config.limits.addresses {
+            return;
+        }
         let has_lost = |endpoint: &FlowEndpoint, id: u32| {
             endpoint.address.is_some() && self.identities[id as usize].identity == Identity::Unknown
         };

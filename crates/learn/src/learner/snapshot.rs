@@ -31,6 +31,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
         let mut connection_totals = self.connection_totals.copy_for(self.edges.len());
         self.connections.for_each(|connection| connection_totals.add(connection, &context));
         connection_totals.has_waiting_attempts |= self.forwarded.is_waiting();
+        self.snapshots += 1;
         Snapshot(Self {
             config: self.config.clone(),
             cluster: self.cluster.clone(),
@@ -39,7 +40,6 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             connection_totals,
             counters: self.counters.clone(),
             denials: self.denials.share(),
-            denial_ids: self.denial_ids.clone(),
             audited: self.audited.clone(),
             unsupported_protocols: self.unsupported_protocols.clone(),
             probes: self.probes.clone(),
@@ -52,6 +52,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             first_observed: self.first_observed,
             last_observed: self.last_observed,
             last_success: self.last_success,
+            snapshots: self.snapshots,
             // Only needed to add observations.
             connections: ConnectionTable::new(0, 0),
             icmp_errors: IcmpErrors::default(),
@@ -60,6 +61,7 @@ impl<D: ClusterLookup + Clone> Learner<D> {
             identity_ids: Map::default(),
             identity_cache: Map::default(),
             edge_ids: Map::default(),
+            denial_ids: Map::default(),
             edge_limit: 0,
             outside_addresses: OutsideAddresses::default(),
             reporting_node_ids: Map::default(),

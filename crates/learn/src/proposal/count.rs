@@ -38,6 +38,13 @@ impl ConnectionCounts {
         self.0.iter().map(|(_, count)| *count).fold(0, u64::saturating_add)
     }
 
+    /// Adds the counts of `added` to the entries that are here already.
+    pub fn add_to_known(&mut self, added: &Self) {
+        for (key, count) in Arc::make_mut(&mut self.0) {
+            *count = count.saturating_add(added.count(*key).unwrap_or_default());
+        }
+    }
+
     /// Removes the entries that `later` lacks, so that they count from 0 if they return.
     pub fn retain_known(&mut self, later: &Self) {
         self.0 = self.0.iter().copied().filter(|(key, _)| later.count(*key).is_some()).collect();

@@ -23,9 +23,12 @@ mod extended_rule;
 mod observed_edge;
 mod outcome;
 mod peer_rule;
+mod row;
 mod sidecar;
 
-pub(super) use outcome::{AssignedTraffic, Assignments, Subject};
+pub(super) use draft_content::{NewConnections, Probe};
+pub(super) use outcome::{Assignments, SideOutcome, SideOutcomes, Subject};
+pub(super) use row::{Row, RowKey};
 
 use peer_rule::PeerRules;
 
@@ -39,7 +42,14 @@ pub(super) struct Assigner<'a, D> {
     /// Of each merged edge.
     states: Vec<EdgeState>,
     probes: draft_content::Probes,
-    dns: ClusterDns,
+    dns: Arc<ClusterDns>,
+    api_server: Option<ApiServerTarget>,
+}
+
+/// What any proposal may get rules for.
+#[derive(Clone, Hash)]
+pub(super) struct Infrastructure {
+    dns: Arc<ClusterDns>,
     api_server: Option<ApiServerTarget>,
 }
 
@@ -83,31 +93,38 @@ enum Assignment {
     Skipped(SkipReason),
 }
 
+// === impl Infrastructure ===
+
+impl Infrastructure {
+    /// Finds it in the cluster's objects, or else among all merged `edges`.
+    pub(super) fn find<D: ClusterLookup>(
+        learner: &Learner<D>,
+        groups: &IdentityGroups,
+        edges: impl Iterator<Item = EdgeKey>,
+    ) -> Self {
+        let dns = Arc::new(ClusterDns::find(learner, groups, edges));
+        Self { dns, api_server: learner.cluster.api_server() }
+    }
+}
+
 // === impl Assigner ===
 
 impl<'a, D: ClusterLookup> Assigner<'a, D> {
-    /// `others` are the edges that `merged` leaves out.
     pub(super) fn new(
         learner: &'a Learner<D>,
         groups: Arc<IdentityGroups>,
         merged: MergedEdges,
-        others: impl Iterator<Item = EdgeKey>,
+        Infrastructure { dns, api_server }: Infrastructure,
     ) -> Self {
-        let edges = merged.edges.iter().map(|(key, _)| *key).chain(others);
         Self {
             learner,
             states: merged.edges.iter().map(|(_, edge)| merged.state(edge, learner)).collect(),
-            dns: ClusterDns::find(learner, &groups, edges),
-            api_server: learner.cluster.api_server(),
+            dns,
+            api_server,
             probes: draft_content::group_probes(learner, &groups),
             groups,
             merged,
         }
-    }
-
-    /// What any proposal may get rules for.
-    pub(super) fn infrastructure(&self) -> impl std::hash::Hash {
-        (&self.dns, &self.api_server)
     }
 
     pub(super) fn groups(&self) -> &IdentityGroups {
@@ -285,23 +302,6 @@ impl<'a, D: ClusterLookup> Assigner<'a, D> {
 // === impl TrafficSummary ===
 
 impl TrafficSummary {
-    /// Identifies the entry. Protocols that no rule can express share a key, and their outcomes.
-    pub(super) fn key(&self) -> impl Ord + use<> {
-        (self.source, self.destination, self.port, self.state.is_some())
-    }
-
-    /// The edge, if the entry is one.
-    pub(super) fn edge(&self) -> Option<EdgeKey> {
-        let (protocol, port) = self.state.and(self.port)?;
-        Some(EdgeKey {
-            source: self.source,
-            destination: self.destination,
-            port,
-            protocol,
-            before_translation: false,
-        })
-    }
-
     fn side(&self, direction: Direction) -> Side {
         let (subject, peer) = direction.subject_and_peer(self.source, self.destination);
         Side { subject, peer, direction }

@@ -25,37 +25,43 @@ type MergedKey = (
     Option<Arc<str>>,
 );
 
-/// All denials, sorted.
+/// The denials between the wanted pairs of merged identities, sorted.
 pub(super) fn merge<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
+    is_wanted: impl Fn(u32, u32) -> bool,
 ) -> Vec<Denial> {
     let denials = learner.denials.iter();
     let totals = denials.map(|denial| (&denial.key, &denial.observations, denial.connections));
-    merge_totals(learner, groups, totals)
+    merge_totals(learner, groups, totals, is_wanted)
 }
 
-/// All denials that were not enforced, sorted.
+/// The same for denials that were not enforced.
 pub(super) fn merge_audited<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
+    is_wanted: impl Fn(u32, u32) -> bool,
 ) -> Vec<Denial> {
     // Goldmane counts no connection that began before its report.
     let totals =
         learner.audited.iter().map(|(key, (totals, count))| (key, totals, (*count).max(1)));
-    merge_totals(learner, groups, totals)
+    merge_totals(learner, groups, totals, is_wanted)
 }
 
 fn merge_totals<'a, D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
     denials: impl Iterator<Item = (&'a DenialKey, &'a ObservationTotals, u64)>,
+    is_wanted: impl Fn(u32, u32) -> bool,
 ) -> Vec<Denial> {
     let endpoint = |id| peer::observed_endpoint(learner, groups, groups.representative(id));
     let mut merged: Sorted<MergedKey, (u64, ObservationTotals)> = Sorted::new();
     for (key, observations, connections) in denials {
         let (source, destination, port, protocol) = key.edge;
         let ids = (groups.representative(source), groups.representative(destination));
+        if !is_wanted(ids.0, ids.1) {
+            continue;
+        }
         let (source, mut destination) = (endpoint(source), endpoint(destination));
         if let Some(names) = peer::names_for_client(learner, groups, ids) {
             destination.peer.names = names;

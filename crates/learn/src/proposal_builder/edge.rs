@@ -75,14 +75,14 @@ struct EdgeMap {
     inferred: Sorted<EdgeKey, MergedEdge>,
 }
 
-/// Merges the learner's edges by their merged identities, if one of these is wanted.
+/// Merges the learner's edges by their merged identities, if the pair of these is wanted. Edges
+/// depend on each other only if they join the same two endpoints, in either direction.
 pub(super) fn merge<D: ClusterLookup>(
     learner: &Learner<D>,
     groups: &IdentityGroups,
     totals: &ConnectionTotals,
-    is_wanted: impl Fn(u32) -> bool,
+    is_wanted: impl Fn(u32, u32) -> bool,
 ) -> MergedEdges {
-    let has_wanted_end = |client: u32, server: u32| is_wanted(client) || is_wanted(server);
     let merged_key = |key: EdgeKey| EdgeKey {
         source: groups.representative(key.source),
         destination: groups.representative(key.destination),
@@ -92,7 +92,7 @@ pub(super) fn merge<D: ClusterLookup>(
     let ids = learner.edges.iter().zip(0u32..);
     let mut ids: Vec<(EdgeKey, u32)> = ids
         .map(|(totals, id)| (merged_key(totals.key), id))
-        .filter(|(key, _)| has_wanted_end(key.source, key.destination))
+        .filter(|(key, _)| is_wanted(key.source, key.destination))
         .collect();
     ids.sort_unstable();
     let members: Vec<u32> = ids.iter().map(|(_, id)| *id).collect();
@@ -109,7 +109,7 @@ pub(super) fn merge<D: ClusterLookup>(
         for id in overlapping.edges() {
             let own = learner.edges[*id as usize].key;
             let key = merged_key(own);
-            if has_wanted_end(key.source, key.destination)
+            if is_wanted(key.source, key.destination)
                 && !seen.insert(key)
                 && let Some(edge) = edges.get_mut(&key)
             {
@@ -130,13 +130,13 @@ pub(super) fn merge<D: ClusterLookup>(
             server: groups.representative(key.server),
             ..*key
         };
-        if has_wanted_end(key.client, key.server) {
+        if is_wanted(key.client, key.server) {
             ambiguous.entry(key).or_default().add(totals);
         }
     }
     let ambiguous = direction::infer(learner, ambiguous, &mut edges).into_iter().collect();
     let mut unsupported = merge_unsupported(learner, groups);
-    unsupported.retain(|(key, _)| has_wanted_end(key.0, key.1));
+    unsupported.retain(|(key, _)| is_wanted(key.0, key.1));
     MergedEdges { unsupported, ambiguous, edges: edges.into_sorted(), members }
 }
 
@@ -210,6 +210,18 @@ impl MergedEdges {
         edge.attempts.answered == 0
             && edge.inferred.is_none()
             && self.members(edge, learner).all(|totals| totals.has_only_failed == Some(true))
+    }
+
+    /// What a proposal says about the edge, apart from its state, counts, last time and example.
+    pub(super) fn content<D: ClusterLookup>(
+        &self,
+        edge: &MergedEdge,
+        learner: &Learner<D>,
+    ) -> impl std::hash::Hash + use<D> {
+        let services: usize = self.members(edge, learner).map(|totals| totals.services.len()).sum();
+        let facts =
+            [edge.attempts.direct, edge.inferred.is_some(), self.has_only_failed(edge, learner)];
+        (edge.first, services, facts)
     }
 
     /// The services that clients used, or `direct`.

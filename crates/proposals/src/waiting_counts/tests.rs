@@ -71,3 +71,10 @@ fn the_hashes_are_part_of_the_format() {
     let counts = WaitingCounts::new(&fresh("db:5432", 1), &ConnectionCounts::default());
     assert_eq!(serde_json::to_string(&counts).unwrap(), "[[815572283,1],[4095686523,1]]");
 }
+
+#[test]
+fn later_counts_are_added_entry_by_entry() {
+    let counts = |entries: &[(u32, u64)]| WaitingCounts(entries.into());
+    let sum = counts(&[(1, 5), (2, 1), (2, 1)]).plus(&counts(&[(2, 3), (3, 4), (2, 3)]));
+    assert_eq!(sum, counts(&[(1, 5), (2, 4), (2, 4), (3, 4)]));
+}

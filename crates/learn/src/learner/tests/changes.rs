@@ -5,6 +5,67 @@ use proptest::sample::select;
 
 use super::*;
 use crate::DeletedWorkload;
+use crate::proposal::ConnectionCounts;
+
+type Key = (Workload, Direction);
+
+/// Follows a learner as the agent does: it builds only the proposals whose content changes.
+#[derive(Default)]
+pub(super) struct Follower {
+    cache: BuildCache,
+    /// As they were last built.
+    pub(super) proposals: BTreeMap<Key, Proposal>,
+    /// Their counts, with all that was reported since.
+    counts: BTreeMap<Key, ConnectionCounts>,
+    /// The subjects with reported counts that were not built since.
+    counted: HashSet<Key>,
+    /// How many proposals were built.
+    builds: usize,
+}
+
+pub(super) fn key(proposal: &Proposal) -> Key {
+    (proposal.subject.clone(), proposal.direction)
+}
+
+impl Follower {
+    pub(super) fn follow(&mut self, snapshot: &Snapshot<NoObjects>) -> LearningResult {
+        let mut outdated = HashSet::new();
+        let result = self.cache.update(snapshot, |change| match change {
+            Change::Counts(new) => {
+                self.counts.entry(key(new)).or_default().add_to_known(&new.counts());
+                self.counted.insert(key(new));
+            }
+            Change::Content(workload, direction) => {
+                outdated.insert((workload.clone(), direction));
+            }
+        });
+        self.build(snapshot, &outdated);
+        LearningResult { funnel: self.cache.funnel(snapshot), ..result }
+    }
+
+    /// Builds the proposals whose counts wait.
+    fn write_counts(&mut self, snapshot: &Snapshot<NoObjects>) {
+        self.build(snapshot, &self.counted.clone());
+    }
+
+    fn build(&mut self, snapshot: &Snapshot<NoObjects>, subjects: &HashSet<Key>) {
+        self.counted.retain(|subject| !subjects.contains(subject));
+        self.cache.build(snapshot, subjects, |proposal| {
+            self.builds += 1;
+            self.counts.insert(key(&proposal), proposal.counts());
+            self.proposals.insert(key(&proposal), proposal);
+        });
+    }
+}
+
+/// Denials are listed without counts in the objects.
+fn without_counts_of_denials(proposal: &Proposal) -> Proposal {
+    let mut proposal = proposal.clone();
+    for denial in &mut proposal.denials {
+        (denial.count, denial.observations, denial.first, denial.last) = (0, 0, None, None);
+    }
+    proposal
+}
 
 fn packets(ends: &'static [&'static str]) -> impl Strategy<Value = Vec<Observation>> {
     let kinds =
@@ -30,18 +91,38 @@ proptest! {
     #[test]
     fn the_changes_add_up_to_the_result(flows in packets(&["web", "db", "api", "world"]), limit in 3_usize..9) {
         let mut learner = learner(Config { limits: Limits { proposals: limit, peers: 2, ..Limits::default() }, ..Config::default() });
-        let (mut cache, mut proposals, mut edges) = (BuildCache::default(), BTreeMap::new(), BTreeMap::new());
+        let (mut follower, mut edges) = (Follower::default(), BTreeMap::new());
         for flow in &flows {
             learner.observe(flow);
-            let (changed, all) = (learner.snapshot(None).changed_proposals(&mut cache).finish(), learner.result());
-            proposals.extend(changed.proposals.into_iter().map(|new| ((new.subject.clone(), new.direction), new)));
+            let (snapshot, all) = (learner.snapshot(None), learner.result());
+            let changed = follower.follow(&snapshot);
+            follower.write_counts(&snapshot);
             edges.extend(changed.edges.iter().map(|edge| (edge.key(), (edge.count, edge.observations))));
-            prop_assert_eq!((changed.funnel, changed.proposal_count, cache.working_edges()), (all.funnel, all.proposal_count, all.edges.len()));
+            let cache = &follower.cache;
+            prop_assert_eq!((cache.funnel(&snapshot), changed.proposal_count, cache.working_edges()), (all.funnel, all.proposal_count, all.edges.len()));
             for proposal in &all.proposals {
-                prop_assert_eq!(&proposals[&(proposal.subject.clone(), proposal.direction)], proposal);
+                prop_assert_eq!(without_counts_of_denials(&follower.proposals[&key(proposal)]), without_counts_of_denials(proposal));
             }
             for edge in &all.edges {
                 prop_assert_eq!(edges[&edge.key()], (edge.count, edge.observations));
+            }
+            // Whatever is built is the proposal of a full build, in every field.
+            let mut built = Vec::new();
+            follower.cache.build(&snapshot, &all.proposals.iter().map(key).collect(), |proposal| built.push(proposal));
+            prop_assert_eq!(built, all.proposals);
+        }
+    }
+
+    #[test]
+    fn no_rule_waits_for_counts_and_the_reported_counts_add_up(flows in packets(&["web", "db", "world"]), step in 1_usize..4) {
+        let (mut learner, mut follower) = (learner(Config::default()), Follower::default());
+        for flows in flows.chunks(step) {
+            for flow in flows { learner.observe(flow); }
+            follower.follow(&learner.snapshot(None));
+            for proposal in learner.result().proposals {
+                let built = &follower.proposals[&key(&proposal)];
+                prop_assert_eq!((&built.rules, built.uncovered.len()), (&proposal.rules, proposal.uncovered.len()));
+                prop_assert_eq!(&follower.counts[&key(&proposal)], &proposal.counts());
             }
         }
     }
@@ -70,13 +151,29 @@ proptest! {
 }
 
 #[test]
-fn a_new_edge_builds_only_the_proposals_of_its_ends() {
-    let (mut learner, mut cache) = (learner(Config::default()), BuildCache::default());
-    let built =
-        ["web:40000 > db:1 SYN", "api:40000 > web:1 SYN", "db:40000 > api:1 SYN"].map(|text| {
-            learner.observe(&packet(text));
-            let result = learner.snapshot(None).changed_proposals(&mut cache).finish();
-            (result.proposals.len(), result.edges.len(), result.proposal_count)
-        });
-    assert_eq!(built, [(2, 1, 2), (2, 1, 4), (2, 1, 6)]);
+fn a_new_edge_builds_the_proposals_of_its_ends_and_a_known_one_builds_none() {
+    let (mut learner, mut follower) = (learner(Config::default()), Follower::default());
+    let flows = [
+        "web:40000 > db:1 SYN",
+        "db:40000 > web:1 SYN",
+        "web:40001 > db:1 SYN",
+        "web:40002 > db:2 SYN",
+        "db:40003 > web:1 SYN",
+    ];
+    let built = flows.map(|text| {
+        learner.observe(&packet(text));
+        let result = follower.follow(&learner.snapshot(None));
+        (std::mem::take(&mut follower.builds), result.edges.len(), result.proposal_count)
+    });
+    assert_eq!(built, [(2, 1, 2), (2, 1, 4), (0, 1, 4), (2, 1, 4), (0, 1, 4)]);
+}
+
+#[test]
+fn an_update_after_a_snapshot_that_nobody_saw_misses_nothing() {
+    let (mut learner, mut follower) = (learner(Config::default()), Follower::default());
+    learner.observe(&packet("web:40000 > db:1 SYN"));
+    follower.follow(&learner.snapshot(None));
+    learner.observe(&packet("web:40001 > db:1 SYN"));
+    drop(learner.snapshot(None));
+    assert_eq!(follower.follow(&learner.snapshot(None)).edges[0].count, 2);
 }

@@ -47,6 +47,17 @@ const MAX_LABELS_IN_NOTE: usize = 10;
 /// Kubelet probes under Istio ambient, by probed workload.
 pub(super) type Probes = Sorted<u32, Vec<(RulePort, IpAddr, ObservationTotals)>>;
 
+/// Identifies probes: the learner's identity of the workload, port, protocol and source address.
+pub(in crate::proposal_builder) type Probe = (u32, u16, Protocol, IpAddr);
+
+/// What was counted for one subject since an earlier snapshot.
+#[derive(Default)]
+pub(in crate::proposal_builder) struct NewConnections {
+    /// By traffic entry.
+    pub(in crate::proposal_builder) of_entries: Vec<(u32, u64)>,
+    pub(in crate::proposal_builder) of_probes: Vec<(Probe, u64)>,
+}
+
 pub(super) fn group_probes<D>(learner: &Learner<D>, groups: &IdentityGroups) -> Probes {
     let mut probes = Probes::new();
     for ((workload, port, protocol, address), totals) in &learner.probes {
@@ -67,8 +78,8 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let mut draft = Draft::new(selector.clone());
         let mut dns_rules = Vec::new();
         for entry in entries {
-            let traffic = self.summary(entry);
-            self.add_traffic(&mut draft, entry, &traffic, subject.direction, &mut dns_rules);
+            let details = self.details(entry);
+            self.add_traffic(&mut draft, entry, details, subject.direction, &mut dns_rules);
         }
         self.complete_dns_rules(&mut draft, dns_rules);
         match subject.direction {
@@ -82,20 +93,41 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         draft
     }
 
+    /// A draft of only the rules and uncovered entries with new connections, and their numbers.
+    pub(in crate::proposal_builder) fn draft_of_counts(
+        &self,
+        subject: Subject,
+        selector: &WorkloadSelector,
+        new: &NewConnections,
+    ) -> Draft {
+        let mut draft = Draft::new(selector.clone());
+        let details = |count| TrafficDetails { count, ..TrafficDetails::default() };
+        for &(entry, count) in &new.of_entries {
+            self.add_traffic(&mut draft, entry, details(count), subject.direction, &mut Vec::new());
+        }
+        if self.learner.config.backend.peers != PeerKind::Identity {
+            for &((_, port, protocol, address), count) in &new.of_probes {
+                let rule = RulePeer::Block(self.probe_block(address));
+                draft.add_rule(rule, probe_peer(address), (protocol, port), details(count));
+            }
+        }
+        draft
+    }
+
     /// Adds a traffic entry as rules or as an uncovered entry. Rules for DNS are also added to
     /// `dns_rules`.
     fn add_traffic(
         &self,
         draft: &mut Draft,
         entry: u32,
-        traffic: &TrafficSummary,
+        mut details: TrafficDetails,
         direction: Direction,
         dns_rules: &mut Vec<DnsRule>,
     ) {
+        let traffic = &self.summary(entry);
         let side = traffic.side(direction);
         let Assignment::Draft(rules) = self.assign(traffic, side) else { return };
         let peer = self.describe_peer(side);
-        let mut details = self.details(entry);
         let notes = &self.learner.identities[side.peer as usize].notes;
         details.notes.extend(notes.iter().map(|note| Arc::from(*note)));
         match (rules, traffic.port) {

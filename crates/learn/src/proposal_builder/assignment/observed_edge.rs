@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use foldhash::fast::RandomState;
 
-use super::outcome::{Assignments, Outcome, SideOutcomes};
-use super::{Assigner, TrafficEntry, TrafficSummary};
+use super::outcome::{Outcome, SideOutcomes};
+use super::{Assigner, TrafficEntry};
 use crate::cluster_lookup::ClusterLookup;
 use crate::proposal::{ObservedEdge, ObservedEndpoint};
 use crate::proposal_builder::edge::EdgeState;
@@ -18,16 +18,13 @@ use crate::totals::EdgeKey;
 type Endpoints = HashMap<u32, Arc<ObservedEndpoint>, RandomState>;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
-    /// The listed edges that work, or that a policy may have dropped unseen; sorted.
+    /// The edges among `entries` that work, or that a policy may have dropped unseen; sorted.
     pub(in crate::proposal_builder) fn observed_edges(
         &self,
-        assignments: &Assignments,
-        is_listed: impl Fn(&TrafficSummary) -> bool,
+        entries: impl Iterator<Item = (u32, SideOutcomes)>,
     ) -> Vec<ObservedEdge> {
         let mut endpoints = Endpoints::default();
-        let mut edges: Vec<ObservedEdge> = assignments
-            .outcomes()
-            .filter(|(entry, _)| is_listed(&self.summary(*entry)))
+        let mut edges: Vec<ObservedEdge> = entries
             .filter_map(|(entry, sides)| self.observed_edge(entry, sides, &mut endpoints))
             .collect();
         let order = |a: &Arc<ObservedEndpoint>, b: &Arc<ObservedEndpoint>| {
@@ -44,7 +41,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     fn observed_edge(
         &self,
         entry: u32,
-        sides: &SideOutcomes,
+        sides: SideOutcomes,
         endpoints: &mut Endpoints,
     ) -> Option<ObservedEdge> {
         let TrafficEntry::Edge(key, edge) = self.entry(entry) else { return None };

@@ -17,7 +17,6 @@ use crate::identity::Workload;
 use crate::name::policy_name;
 use crate::observation::Direction;
 use crate::proposal::{Funnel, Reason, RulePeer};
-use crate::proposal_builder::BuildCache;
 use crate::proposal_builder::draft::Draft;
 use crate::proposal_builder::peer;
 use crate::proposal_builder::unassigned::UnassignedTraffic;
@@ -39,23 +38,16 @@ pub(in crate::proposal_builder) struct Assignments {
     entries: Vec<(u32, u32)>,
 }
 
-/// A traffic entry with its outcomes.
-#[derive(Debug, Clone, Copy)]
-pub(in crate::proposal_builder) struct AssignedTraffic {
-    pub(in crate::proposal_builder) traffic: TrafficSummary,
-    sides: SideOutcomes,
-}
-
 /// The outcomes of both sides of a traffic entry.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct SideOutcomes {
+pub(in crate::proposal_builder) struct SideOutcomes {
     pub(super) egress: SideOutcome,
     pub(super) ingress: SideOutcome,
 }
 
 /// The outcome of one side of a traffic entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum SideOutcome {
+pub(in crate::proposal_builder) enum SideOutcome {
     /// A rule allows it.
     Rule,
     Uncovered,
@@ -73,11 +65,11 @@ pub(super) enum Outcome {
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Assigns all traffic. What belongs to no proposal is added to `unassigned`. A subject
-    /// that is unchanged in `cache` gets no proposal.
+    /// that is not built gets no proposal, and its sides count as skipped.
     pub(in crate::proposal_builder) fn assign_all(
         &self,
         unassigned: &mut UnassignedTraffic,
-        cache: Option<&BuildCache>,
+        is_built: impl Fn(Subject) -> bool,
     ) -> Assignments {
         let count = u32::try_from(self.entry_count()).unwrap_or(u32::MAX);
         let mut outcomes = Vec::with_capacity(self.entry_count());
@@ -88,30 +80,16 @@ impl<D: ClusterLookup> Assigner<'_, D> {
             let mut assign_side = |direction| {
                 let side = traffic.side(direction);
                 let subject = Subject { identity: side.subject, direction };
-                if let Some(cache) = cache.filter(|cache| !cache.is_changed(subject)) {
-                    return match cache
-                        .earlier(&traffic)
-                        .filter(|known| known.traffic.state == traffic.state)
-                    {
-                        Some(AssignedTraffic { sides, .. }) => {
-                            direction.subject_and_peer(sides.egress, sides.ingress).0
-                        }
-                        None => SideOutcome::new(&self.assign(&traffic, side), &traffic),
-                    };
+                if !is_built(subject) {
+                    return SideOutcome::NOT_ASSIGNED;
                 }
                 let assignment = self.assign(&traffic, side);
                 let outcome = SideOutcome::new(&assignment, &traffic);
-                match (outcome, assignment) {
-                    (_, Assignment::Unassigned(reason, note)) => {
-                        self.add_unassigned(entry, &traffic, direction, (reason, note), unassigned);
-                    }
-                    // A deleted workload must not use up the limit of proposals. Its flows keep their outcome.
-                    (_, Assignment::Draft(_)) if self.groups.is_deleted(side.subject) => {}
-                    (SideOutcome::Rule | SideOutcome::Uncovered, Assignment::Draft(_)) => {
-                        subjects.insert(subject);
-                        entries.push((subject, entry));
-                    }
-                    (SideOutcome::Skipped(_), _) | (_, Assignment::Skipped(_)) => {}
+                if self.is_drafted(side.subject, &assignment, outcome) {
+                    subjects.insert(subject);
+                    entries.push((subject, entry));
+                } else if let Assignment::Unassigned(reason, note) = assignment {
+                    self.add_unassigned(entry, &traffic, direction, (reason, note), unassigned);
                 }
                 outcome
             };
@@ -129,8 +107,24 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         Assignments { outcomes, subjects, entries }
     }
 
+    /// Whether a side of the traffic is in the proposal of the identity `subject`.
+    pub(super) fn is_drafted(
+        &self,
+        subject: u32,
+        assignment: &Assignment,
+        outcome: SideOutcome,
+    ) -> bool {
+        // A deleted workload must not use up the limit of proposals. Its flows keep their outcome.
+        matches!(assignment, Assignment::Draft(_))
+            && matches!(outcome, SideOutcome::Rule | SideOutcome::Uncovered)
+            && !self.groups.is_deleted(subject)
+    }
+
     /// Sorts subjects by the namespace and the name of their proposals.
-    fn sort_subjects(&self, subjects: HashSet<Subject, RandomState>) -> Vec<Subject> {
+    pub(in crate::proposal_builder) fn sort_subjects(
+        &self,
+        subjects: impl IntoIterator<Item = Subject>,
+    ) -> Vec<Subject> {
         let mut subjects: Vec<(&Workload, Subject)> = subjects
             .into_iter()
             .filter_map(|subject| Some((self.workload(subject)?, subject)))
@@ -176,11 +170,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         let Some(&Subject { direction, .. }) = assignments.subjects.get(index) else { return };
         let range = assignments.entry_range(index);
         for &(_, entry) in &assignments.entries[range] {
-            let sides = &mut assignments.outcomes[entry as usize];
-            let outcome = match direction {
-                Direction::Egress => &mut sides.egress,
-                Direction::Ingress => &mut sides.ingress,
-            };
+            let outcome = assignments.outcomes[entry as usize].of(direction);
             let (SideOutcome::Rule, traffic) = (*outcome, self.summary(entry)) else { continue };
             let Some(port) = traffic.port else { continue };
             let first_rule = || self.first_rule(&traffic, direction);
@@ -196,14 +186,15 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         }
     }
 
-    /// All traffic with its outcomes. Call it after all drafts are limited.
-    pub(in crate::proposal_builder) fn assigned(
+    /// Counts the observations of all traffic. Call it after all drafts are limited.
+    pub(in crate::proposal_builder) fn count(
         &self,
         assignments: &Assignments,
-    ) -> impl Iterator<Item = AssignedTraffic> {
-        assignments
-            .outcomes()
-            .map(|(entry, sides)| AssignedTraffic { traffic: self.summary(entry), sides: *sides })
+        funnel: &mut Funnel,
+    ) {
+        for (entry, sides) in assignments.outcomes() {
+            sides.count(self.summary(entry).observations, funnel);
+        }
     }
 
     /// Counts the traffic with an identity that is not kept. Returns the subjects of the other traffic.
@@ -258,24 +249,20 @@ impl Assignments {
     }
 
     /// The outcomes of each traffic entry.
-    pub(super) fn outcomes(&self) -> impl Iterator<Item = (u32, &SideOutcomes)> {
-        (0..).zip(&self.outcomes)
-    }
-}
-
-// === impl AssignedTraffic ===
-
-impl AssignedTraffic {
-    /// Counts its observations.
-    pub(in crate::proposal_builder) fn count(&self, funnel: &mut Funnel) {
-        self.sides.count(self.traffic.observations, funnel);
+    pub(in crate::proposal_builder) fn outcomes(
+        &self,
+    ) -> impl Iterator<Item = (u32, SideOutcomes)> {
+        (0..).zip(self.outcomes.iter().copied())
     }
 }
 
 // === impl SideOutcome ===
 
 impl SideOutcome {
-    fn new(assignment: &Assignment, traffic: &TrafficSummary) -> Self {
+    /// Stands for the outcome of a side that nobody has asked for.
+    pub(super) const NOT_ASSIGNED: Self = Self::Skipped(SkipReason::NotSubject);
+
+    pub(super) fn new(assignment: &Assignment, traffic: &TrafficSummary) -> Self {
         match (assignment, traffic.port) {
             (Assignment::Draft(PeerRules::Rules(..) | PeerRules::Dns(_)), Some(_)) => Self::Rule,
             (Assignment::Draft(PeerRules::Rules(..) | PeerRules::Dns(_)), None) => {
@@ -292,7 +279,15 @@ impl SideOutcome {
 // === impl SideOutcomes ===
 
 impl SideOutcomes {
-    fn count(self, observations: u64, funnel: &mut Funnel) {
+    /// The outcome of the side whose subject has this direction.
+    pub(in crate::proposal_builder) fn of(&mut self, direction: Direction) -> &mut SideOutcome {
+        match direction {
+            Direction::Egress => &mut self.egress,
+            Direction::Ingress => &mut self.ingress,
+        }
+    }
+
+    pub(in crate::proposal_builder) fn count(self, observations: u64, funnel: &mut Funnel) {
         match self.better() {
             Outcome::Learned => funnel.learned += observations,
             Outcome::Uncovered => funnel.uncovered += observations,
@@ -301,7 +296,7 @@ impl SideOutcomes {
     }
 
     /// The better outcome of the two sides, by which the observations are counted.
-    pub(super) fn better(&self) -> Outcome {
+    pub(super) fn better(self) -> Outcome {
         match (self.egress, self.ingress) {
             (SideOutcome::Rule, _) | (_, SideOutcome::Rule) => Outcome::Learned,
             (SideOutcome::Uncovered, _) | (_, SideOutcome::Uncovered) => Outcome::Uncovered,
