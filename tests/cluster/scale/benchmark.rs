@@ -1,27 +1,42 @@
-//! The agent while it learns a large cluster: the section `agent` of `xtask bench`.
+//! The agent while it learns a large cluster, and then on an ordinary day, when all traffic is
+//! known: the section `agent` of `xtask bench`.
 
-use std::fs::File;
-use std::io::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
+use futures_util::{StreamExt as _, stream};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
-use netenf_api::WorkloadNetworkPolicyProposal;
 use netenf_api::metadata::PROMOTE_LABEL;
+use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_testkit::benchmark::{self, at_most, grouped, scaled, table, targets};
-use netenf_testkit::generate::{self, RecordingFormat, Traffic};
-use serde_json::{Value, json};
+use netenf_testkit::generate::Traffic;
+use serde_json::json;
+use tokio::task::block_in_place;
 use tokio::time::{Instant, sleep};
 
+use super::feed::FlowWriter;
 use super::usage::Usage;
-use super::{Cluster, FLUSHES, LONG, count};
+use super::{Cluster, count};
 use crate::agent::Agent;
-use crate::eventually;
 
 /// The time for which the agent is measured without flows.
 const IDLE: Duration = Duration::from_secs(10);
+
+/// The time limit for writing all objects.
+const WRITING: Duration = Duration::from_mins(30);
+
+/// Flows a second on an ordinary day.
+const KNOWN_RATE: u64 = 1_000;
+
+/// The seconds for which known flows are measured: the interval of counts, in which each object is
+/// written once.
+const MEASURED: usize = 600;
+
+/// The seconds of known flows before that. The first counts are due after ten minutes, and the API
+/// server needs some more for them.
+const WARM_UP: usize = 240;
 
 /// The agent at the start of a phase.
 struct Phase<'a> {
@@ -31,35 +46,45 @@ struct Phase<'a> {
     writes: u64,
 }
 
+/// What is measured in a phase.
+struct Measured {
+    row: String,
+    cores: f64,
+    /// The peak memory since the agent's start, in MB.
+    peak: f64,
+}
+
 /// What is measured of one agent.
 struct Run {
     tables: String,
-    /// The peak memory, in MB.
-    peak: f64,
-    /// The milliseconds for the flush of one new edge.
-    flush: f64,
-    /// The kB that a rule adds in protect mode.
-    rule: f64,
+    learning: Measured,
+    monitoring: Measured,
 }
 
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "a benchmark"]
 async fn figures() {
-    let row =
-        |name, run: &Run| format!("{name} | {:.0} | {:.1} | {:.1}", run.peak, run.flush, run.rule);
+    // Both agents run at the same time, each with its own API server, so they get the same noise.
+    let release = Agent::compared_program().map(|program| {
+        let runtime = tokio::runtime::Handle::current();
+        std::thread::spawn(move || runtime.block_on(measure(&program)))
+    });
     let now = measure(&Agent::program()).await;
-    let (mut rows, mut ratios) = (vec![row("now", &now)], String::new());
-    if let Some(program) = Agent::compared_program() {
-        let release = measure(&program).await;
-        rows.push(row("of the release", &release));
-        ratios = targets([
-            at_most("peak memory: % of the release's", 100.0 * now.peak / release.peak, 33.0),
-            at_most("flush: % of the release's", 100.0 * now.flush / release.flush, 1.0),
-        ]);
+    let mut ratios = Vec::new();
+    if let Some(release) = release.map(|thread| block_in_place(|| thread.join().unwrap())) {
+        eprintln!("the release:\n\n{}", release.tables);
+        for (mode, now, release) in [
+            ("learning", &now.learning, &release.learning),
+            ("monitor mode", &now.monitoring, &release.monitoring),
+        ] {
+            let figure = |name| format!("known flows, {mode}: {name}, relative to the release");
+            ratios.push(at_most(&figure("CPU time"), now.cores / release.cores, 0.1));
+            ratios.push(at_most(&figure("peak memory"), now.peak / release.peak, 0.6));
+        }
     }
-    let agents =
-        table("agent | peak MB | flush of one new edge, ms | kB for a protecting rule", rows);
-    benchmark::publish(&(now.tables + &agents + &ratios));
+    let ratios = if ratios.is_empty() { String::new() } else { targets(ratios) };
+    let rule = format!("kB for a protecting rule | {:.1}", memory_of_a_rule().await);
+    benchmark::publish(&(now.tables + &table("figure | measured", [rule]) + &ratios));
 }
 
 async fn measure(program: &Path) -> Run {
@@ -73,125 +98,115 @@ async fn measure(program: &Path) -> Run {
         rate: 20_000,
         ..Traffic::default()
     };
-    let Cluster { plane, agent, feed, pods, .. } = Cluster::start(program, &traffic, &[]).await;
-    let mut rows = vec![idle_row(&agent, "idle, nothing learned").await];
+    let Cluster { plane: _plane, client, agent, feed, pods } =
+        Cluster::start(program, &traffic, &[]).await;
+    let phase = Phase::start(&agent);
+    sleep(IDLE).await;
+    let mut rows = vec![phase.end("idle, nothing learned").row];
 
     let phase = Phase::start(&agent);
-    // The recording does not end while this is open.
-    let mut pipe = File::options().write(true).open(feed.path()).unwrap();
-    let flow_writer = feed.write(&traffic);
-    eventually(LONG, "all flows are sent", || flow_writer.is_finished()).await;
-    let rate = traffic.flows as f64 / flow_writer.join().unwrap().as_secs_f64();
-    rows.push(phase.row(&format!("{} flows a second", grouped(rate))));
+    let mut new_flows = feed.open(&traffic, 0);
+    let seconds = block_in_place(|| new_flows.send(traffic.flows)).as_secs_f64();
+    let name = format!("learning from {} flows a second", grouped(traffic.flows as f64 / seconds));
+    rows.push(phase.end(&name).row);
 
     let phase = Phase::start(&agent);
-    // Each question costs the agent CPU time, so they are rare.
-    while count(&agent, "netenf_flows_received") < traffic.flows || !agent.is_idle() {
-        assert!(phase.start.elapsed() < LONG, "not everything is written");
-        sleep(Duration::from_secs(1)).await;
-    }
-    rows.push(phase.row("until everything is written"));
-    rows.push(idle_row(&agent, "idle, everything learned").await);
+    wait_until_written(&agent, traffic.flows).await;
+    rows.push(phase.end("until everything is written").row);
 
-    assert_eq!(count(&agent, "netenf_flows_received"), traffic.flows, "flows were lost");
+    // The same conversations again, which go through all edges in turn.
+    let known = Traffic { flows: u64::MAX, rate: KNOWN_RATE, ..traffic.clone() };
+    let mut known_flows = feed.open(&known, 2);
+    let learning = steady_state(&agent, &mut known_flows, WARM_UP, "learning");
+    rows.push(learning.row.clone());
+    let sizes = [pods as u64, traffic.workloads as u64]
+        .into_iter()
+        .chain(["netenf_edges", "netenf_proposals_learned"].map(|name| count(&agent, name)));
+    let sizes: Vec<_> = sizes.map(grouped).collect();
+
+    let phase = Phase::start(&agent);
+    let sent = traffic.flows + KNOWN_RATE * (scaled(WARM_UP) + scaled(MEASURED)) as u64;
+    promote_all(&client, &agent, "monitor", sent).await;
+    rows.push(phase.end("promoting all proposals").row);
+
+    // Counts have waited since the phase before, so they are due within the measured time.
+    let monitoring = steady_state(&agent, &mut known_flows, WARM_UP / 8, "in monitor mode");
+    rows.push(monitoring.row.clone());
+    wait_until_written(&agent, sent + KNOWN_RATE * (scaled(WARM_UP / 8) + scaled(MEASURED)) as u64)
+        .await;
     let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
-        + &totals(&agent, pods, traffic.workloads);
-    let flush = flush_of_one_edge(&agent, &traffic, &mut pipe).await;
-    let peak = Usage::of(agent.id()).peak;
-    drop((pipe, agent, plane));
-    Run { tables, peak, flush, rule: memory_of_a_rule(program).await }
+        + &table("pods | workloads | edges | proposals", [sizes.join(" | ")]);
+    Run { tables, learning, monitoring }
+}
+
+/// Sends known flows, and measures after `warm_up` seconds.
+fn steady_state(agent: &Agent, flows: &mut FlowWriter, warm_up: usize, mode: &str) -> Measured {
+    block_in_place(|| {
+        flows.send(KNOWN_RATE * scaled(warm_up) as u64);
+        let phase = Phase::start(agent);
+        flows.send(KNOWN_RATE * scaled(MEASURED) as u64);
+        phase.end(&format!("{} known flows a second, {mode}", grouped(KNOWN_RATE)))
+    })
+}
+
+/// Waits until the agent has received this many flows, none less and none more, and writes no more.
+async fn wait_until_written(agent: &Agent, flows: u64) {
+    let (start, mut writes) = (Instant::now(), None);
+    loop {
+        let is_done = count(agent, "netenf_flows_received") == flows && agent.is_idle();
+        let earlier = std::mem::replace(&mut writes, is_done.then(|| agent.writes()));
+        if is_done && earlier == writes {
+            return;
+        }
+        assert!(start.elapsed() < WRITING, "flows were lost, or not everything is written");
+        // Each question costs the agent CPU time, so they are rare.
+        sleep(Duration::from_secs(2)).await;
+    }
+}
+
+/// Promotes all proposals of an agent that has received `flows`.
+async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str, flows: u64) {
+    let promotion = &Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: mode}}}));
+    let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
+    let proposals = all.list_metadata(&ListParams::default()).await.unwrap().items;
+    let promotions = stream::iter(&proposals).for_each_concurrent(4, |proposal| async move {
+        let api: Api<WorkloadNetworkPolicyProposal> =
+            Api::namespaced(client.clone(), &proposal.namespace().unwrap());
+        api.patch_metadata(&proposal.name_any(), &PatchParams::default(), promotion).await.unwrap();
+    });
+    promotions.await;
+    wait_until_written(agent, flows).await;
+    let policies: Api<WorkloadNetworkPolicy> = Api::all(client.clone());
+    let promoted = policies.list_metadata(&ListParams::default()).await.unwrap().items.len();
+    assert_eq!(promoted, proposals.len());
 }
 
 /// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
-async fn memory_of_a_rule(program: &Path) -> f64 {
+/// Returns the kB that a rule adds.
+async fn memory_of_a_rule() -> f64 {
     let traffic = Traffic {
-        flows: scaled(100_000) as u64,
+        flows: scaled(100_000) as u64 + KNOWN_RATE,
         workloads: scaled(200),
         edges: scaled(200) * scaled(50),
         namespaces: scaled(10),
         ..Traffic::default()
     };
     let Cluster { plane: _plane, client, agent, feed, .. } =
-        Cluster::start(program, &traffic, &["--learning-flush-interval=1s"]).await;
-    let mut pipe = File::options().write(true).open(feed.path()).unwrap();
-    let flow_writer = feed.write(&traffic);
-    eventually(LONG, "all is written", || {
-        count(&agent, "netenf_flows_received") == traffic.flows && agent.is_idle()
-    })
-    .await;
-    flow_writer.join().unwrap();
-    let (before, mut rules) = (Usage::of(agent.id()).memory, 0);
-    let promotion = Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: "protect"}}}));
+        Cluster::start(&Agent::program(), &traffic, &["--learning-flush-interval=1s"]).await;
+    let (mut flows, learned) = (feed.open(&traffic, 0), traffic.flows - KNOWN_RATE);
+    block_in_place(|| flows.send(learned));
+    wait_until_written(&agent, learned).await;
     let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
-    for proposal in all.list(&ListParams::default()).await.unwrap() {
-        let api: Api<WorkloadNetworkPolicyProposal> =
-            Api::namespaced(client.clone(), &proposal.namespace().unwrap());
-        api.patch(&proposal.name_any(), &PatchParams::default(), &promotion).await.unwrap();
-        rules += proposal.status.unwrap().rules.len();
-    }
-    eventually(LONG, "all is promoted", || agent.is_idle()).await;
-    flush_of_one_edge(&agent, &traffic, &mut pipe).await;
+    let proposals = all.list(&ListParams::default()).await.unwrap().into_iter();
+    let rules: usize = proposals.map(|proposal| proposal.status.unwrap().rules.len()).sum();
+    let before = Usage::of(agent.id()).memory;
+    promote_all(&client, &agent, "protect", learned).await;
+    block_in_place(|| flows.send(KNOWN_RATE));
+    wait_until_written(&agent, traffic.flows).await;
     let native: Api<NetworkPolicy> = Api::all(client);
     let protected = native.list_metadata(&ListParams::default()).await.unwrap().items.len();
     assert!(protected >= traffic.workloads, "only {protected} policies protect");
     (Usage::of(agent.id()).memory - before) * 1e3 / rules as f64
-}
-
-/// The median of the milliseconds, for connections between two known pods to new ports.
-async fn flush_of_one_edge(agent: &Agent, traffic: &Traffic, pipe: &mut File) -> f64 {
-    let mut sample = Vec::new();
-    generate::write(
-        RecordingFormat::Hubble,
-        &Traffic { flows: 500, ..traffic.clone() },
-        &mut sample,
-    )
-    .unwrap();
-    let mut lines = serde_json::Deserializer::from_slice(&sample).into_iter::<Value>().flatten();
-    let is_opening = |flow: &Value| {
-        flow["l4"]["TCP"]["flags"] == json!({"SYN": true})
-            && flow["verdict"] == "FORWARDED"
-            && ["source", "destination"].iter().all(|end| flow[end]["pod_name"].is_string())
-    };
-    let mut line = lines.find(|line| is_opening(&line["flow"])).unwrap();
-    let sum = |part| agent.value(&format!("netenf_flush_{part}_seconds_sum")).unwrap();
-    let (seconds, mut times) = (|| sum("pause") + sum("duration"), Vec::new());
-    for port in 1..=5 {
-        let (before, flushes) = (seconds(), count(agent, FLUSHES));
-        line["flow"]["l4"]["TCP"]["destination_port"] = port.into();
-        writeln!(pipe, "{line}").unwrap();
-        eventually(LONG, "the edge is flushed", || {
-            count(agent, "netenf_flows_received") == traffic.flows + port
-                && count(agent, FLUSHES) > flushes
-        })
-        .await;
-        times.push((seconds() - before) * 1e3 / (count(agent, FLUSHES) - flushes) as f64);
-    }
-    benchmark::median(times)
-}
-
-async fn idle_row(agent: &Agent, name: &str) -> String {
-    let phase = Phase::start(agent);
-    sleep(IDLE).await;
-    phase.row(name)
-}
-
-/// The table of the cluster's size, and of what the agent did in all phases.
-fn totals(agent: &Agent, pods: usize, workloads: usize) -> String {
-    let mean_milliseconds = |histogram: &str| {
-        let [sum, samples] = ["sum", "count"]
-            .map(|part| agent.value(&format!("netenf_{histogram}_{part}")).unwrap());
-        grouped(sum / samples * 1e3)
-    };
-    let cells = [
-        grouped(pods),
-        grouped(workloads),
-        grouped(count(agent, "netenf_edges")),
-        grouped(count(agent, "netenf_proposals_learned")),
-        mean_milliseconds("flush_duration_seconds"),
-        mean_milliseconds("flush_pause_seconds"),
-    ];
-    let header = "pods | workloads | edges | proposals | mean flush ms | mean pause ms";
-    table(header, [cells.join(" | ")])
 }
 
 impl<'a> Phase<'a> {
@@ -199,12 +214,15 @@ impl<'a> Phase<'a> {
         Self { agent, start: Instant::now(), usage: Usage::of(agent.id()), writes: agent.writes() }
     }
 
-    /// Ends the phase, and returns its row of the table.
-    fn row(self, name: &str) -> String {
+    fn end(self, name: &str) -> Measured {
         let Usage { memory, peak, processor } = Usage::of(self.agent.id());
         let seconds = self.start.elapsed().as_secs_f64();
         let cores = processor.saturating_sub(self.usage.processor).as_secs_f64() / seconds;
         let writes = grouped(self.agent.writes() - self.writes);
-        format!("{name} | {seconds:.0} | {memory:.0} | {peak:.0} | {cores:.2} | {writes}")
+        let row =
+            format!("{name} | {seconds:.0} | {memory:.0} | {peak:.0} | {cores:.3} | {writes}");
+        // The whole run takes most of an hour.
+        eprintln!("agent {}: {row}", self.agent.id());
+        Measured { row, cores, peak }
     }
 }
