@@ -1,5 +1,5 @@
 //! The sizes, medians and tables of benchmarks. `xtask bench` writes the tables to
-//! docs/performance.md.
+//! docs/benchmarks.md.
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};

@@ -8,8 +8,8 @@ use futures_util::{StreamExt as _, stream};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
+use netenf_api::WorkloadNetworkPolicyProposal;
 use netenf_api::metadata::PROMOTE_LABEL;
-use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_testkit::benchmark::{self, at_most, grouped, scaled, table, targets};
 use netenf_testkit::generate::Traffic;
 use serde_json::json;
@@ -38,12 +38,22 @@ const MEASURED: usize = 600;
 /// server needs some more for them.
 const WARM_UP: usize = 240;
 
+/// The status interval in seconds, in which a policy with violations is written once.
+const STATUS_INTERVAL: usize = 30;
+
 /// The agent at the start of a phase.
 struct Phase<'a> {
     agent: &'a Agent,
     start: Instant,
     usage: Usage,
     writes: u64,
+}
+
+/// An agent that gets known flows.
+struct SteadyState<'a> {
+    agent: &'a Agent,
+    /// The number of all flows so far.
+    sent: u64,
 }
 
 /// What is measured in a phase.
@@ -116,8 +126,8 @@ async fn measure(program: &Path) -> Run {
 
     // The same conversations again, which go through all edges in turn.
     let known = Traffic { flows: u64::MAX, rate: KNOWN_RATE, ..traffic.clone() };
-    let mut known_flows = feed.open(&known, 2);
-    let learning = steady_state(&agent, &mut known_flows, WARM_UP, "learning");
+    let mut steady = SteadyState { agent: &agent, sent: traffic.flows };
+    let learning = steady.measure(feed.open(&known, 2), WARM_UP, MEASURED, "learning");
     rows.push(learning.row.clone());
     let sizes = [pods as u64, traffic.workloads as u64]
         .into_iter()
@@ -125,28 +135,25 @@ async fn measure(program: &Path) -> Run {
     let sizes: Vec<_> = sizes.map(grouped).collect();
 
     let phase = Phase::start(&agent);
-    let sent = traffic.flows + KNOWN_RATE * (scaled(WARM_UP) + scaled(MEASURED)) as u64;
-    promote_all(&client, &agent, "monitor", sent).await;
+    promote_all(&client, &agent, "monitor", steady.sent).await;
     rows.push(phase.end("promoting all proposals").row);
+    let left: Api<WorkloadNetworkPolicyProposal> = Api::all(client);
+    assert_eq!(left.list_metadata(&ListParams::default()).await.unwrap().items.len(), 0);
 
     // Counts have waited since the phase before, so they are due within the measured time.
-    let monitoring = steady_state(&agent, &mut known_flows, WARM_UP / 8, "in monitor mode");
+    let allowed = feed.open(&Traffic { external: 0, drops: 0, ..known.clone() }, 17);
+    let monitoring = steady.measure(allowed, STATUS_INTERVAL, MEASURED, "in monitor mode");
     rows.push(monitoring.row.clone());
-    wait_until_written(&agent, sent + KNOWN_RATE * (scaled(WARM_UP / 8) + scaled(MEASURED)) as u64)
-        .await;
+
+    // No rule allows the flows to outside addresses, or those that another policy drops.
+    let name = format!("of which {} % are violations", known.external + known.drops);
+    rows.push(
+        steady.measure(feed.open(&known, 30), STATUS_INTERVAL, 4 * STATUS_INTERVAL, &name).row,
+    );
+    wait_until_written(&agent, steady.sent).await;
     let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
         + &table("pods | workloads | edges | proposals", [sizes.join(" | ")]);
     Run { tables, learning, monitoring }
-}
-
-/// Sends known flows, and measures after `warm_up` seconds.
-fn steady_state(agent: &Agent, flows: &mut FlowWriter, warm_up: usize, mode: &str) -> Measured {
-    block_in_place(|| {
-        flows.send(KNOWN_RATE * scaled(warm_up) as u64);
-        let phase = Phase::start(agent);
-        flows.send(KNOWN_RATE * scaled(MEASURED) as u64);
-        phase.end(&format!("{} known flows a second, {mode}", grouped(KNOWN_RATE)))
-    })
 }
 
 /// Waits until the agent has received this many flows, none less and none more, and writes no more.
@@ -176,9 +183,6 @@ async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str, flows: u6
     });
     promotions.await;
     wait_until_written(agent, flows).await;
-    let policies: Api<WorkloadNetworkPolicy> = Api::all(client.clone());
-    let promoted = policies.list_metadata(&ListParams::default()).await.unwrap().items.len();
-    assert_eq!(promoted, proposals.len());
 }
 
 /// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
@@ -207,6 +211,26 @@ async fn memory_of_a_rule() -> f64 {
     let protected = native.list_metadata(&ListParams::default()).await.unwrap().items.len();
     assert!(protected >= traffic.workloads, "only {protected} policies protect");
     (Usage::of(agent.id()).memory - before) * 1e3 / rules as f64
+}
+
+impl SteadyState<'_> {
+    /// Sends flows for `warm_up` seconds, and then measures for `seconds`.
+    fn measure(
+        &mut self,
+        mut flows: FlowWriter,
+        warm_up: usize,
+        seconds: usize,
+        name: &str,
+    ) -> Measured {
+        let [before, measured] = [warm_up, seconds].map(|time| KNOWN_RATE * scaled(time) as u64);
+        self.sent += before + measured;
+        block_in_place(|| {
+            flows.send(before);
+            let phase = Phase::start(self.agent);
+            flows.send(measured);
+            phase.end(&format!("{} known flows a second, {name}", grouped(KNOWN_RATE)))
+        })
+    }
 }
 
 impl<'a> Phase<'a> {
