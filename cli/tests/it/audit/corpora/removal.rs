@@ -1,4 +1,5 @@
 //! What the audit says about other projects once a part of their files is removed.
+#![expect(clippy::print_stdout, reason = "`make test-audit` shows how much was removed")]
 
 use std::collections::{BTreeMap, BTreeSet};
 
