@@ -16,7 +16,7 @@ const LEVEL: i32 = 1;
 
 /// An object, as compressed JSON.
 pub(crate) struct Compressed<K> {
-    /// The object's metadata, which is read often.
+    /// The part of the object's metadata that is read often.
     pub(crate) metadata: ObjectMeta,
     bytes: Box<[u8]>,
     /// Length of the JSON text, in bytes.
@@ -27,13 +27,20 @@ pub(crate) struct Compressed<K> {
 // === impl Compressed ===
 
 impl<K: Serialize + DeserializeOwned> Compressed<K> {
-    /// Compresses the object; `None` if it has no JSON text, which objects of the API server always
-    /// have.
+    /// Compresses the object, and keeps its name, UID and version at hand; `None` if it has no JSON
+    /// text, which objects of the API server always have.
     pub(crate) fn new(object: &K) -> Option<Self>
     where
         K: Resource,
     {
-        Self::with_metadata(object, object.meta())
+        let whole = object.meta();
+        let metadata = ObjectMeta {
+            name: whole.name.clone(),
+            uid: whole.uid.clone(),
+            resource_version: whole.resource_version.clone(),
+            ..ObjectMeta::default()
+        };
+        Self::with_metadata(object, &metadata)
     }
 
     /// Compresses a part of the object with this metadata.

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::ObjectMeta;
+use netenf_analysis::monitor::SharedLabels;
 use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
@@ -36,7 +37,9 @@ pub(crate) struct SharedObjectCache(Arc<Mutex<ObjectCache>>);
 pub(crate) struct ObjectCache {
     pub(crate) proposals: BTreeMap<ObjectKey, Compressed<WorkloadNetworkPolicyProposal>>,
     pub(crate) policies: BTreeMap<ObjectKey, CachedPolicy>,
-    /// Their specs.
+    /// The labels in the rules of `policies`.
+    labels: SharedLabels,
+    /// The specs of native policies.
     native_policies: BTreeMap<(NativePolicyKind, ObjectKey), Compressed<Value>>,
     /// Proposals and policies that this version of the agent cannot read. A newer version wrote
     /// them.
@@ -180,7 +183,13 @@ impl ObjectCache {
                 let key = ObjectKey::of(&policy.metadata)?;
                 self.pending.object_changed(&key, policy.metadata.resource_version.as_deref());
                 self.unreadable.remove(&(Kind::Policy, key.clone()));
-                self.policies.insert(key.clone(), CachedPolicy::new(policy)?);
+                let mut cached = CachedPolicy::new(policy)?;
+                let earlier =
+                    self.policies.get(&key).and_then(|earlier| earlier.monitored.as_ref());
+                if let Some(monitored) = &mut cached.monitored {
+                    monitored.share_rules(earlier, &mut self.labels);
+                }
+                self.policies.insert(key.clone(), cached);
                 Some(key)
             }
             other => {

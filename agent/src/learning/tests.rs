@@ -26,6 +26,7 @@ use crate::source::{Client, Recording, Server};
 use crate::test_flow::opened_connection;
 
 mod answers;
+mod backlog;
 mod deleted_workload;
 mod dns_cache;
 mod late_objects;

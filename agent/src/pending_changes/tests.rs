@@ -179,6 +179,60 @@ fn what_is_given_up_waits_for_a_retry_and_does_not_hold_back_the_written_time() 
     assert_eq!(fixture.write(), Some(1));
 }
 
+/// Pending changes in which the proposals of `count` workloads are outdated, one flush after the other.
+fn outdated(count: usize) -> PendingChanges {
+    let mut pending = PendingChanges::default();
+    for number in 0..count {
+        let subject = (Workload::new("shop", "Deployment", number.to_string()), Direction::Egress);
+        pending.mark_outdated(ObjectKey::new("shop", number.to_string()), subject);
+        pending.finish_flush(None);
+    }
+    pending
+}
+
+#[test]
+fn builds_the_oldest_proposals_first_and_the_urgent_ones_at_once() {
+    let mut pending = outdated(MAX_WAITING + 3);
+    let [urgent, awaited, left] =
+        [2, 1, 0].map(|number| ObjectKey::new("shop", (MAX_WAITING + number).to_string()));
+    assert!(pending.awaits_flush(&awaited));
+
+    let chosen = pending.choose_proposals(Flush::Periodic(Instant::now()), |key| *key == urgent);
+
+    assert_eq!(chosen.len(), MAX_WAITING + 2);
+    assert!(chosen.iter().all(|(workload, _)| *workload.name != left.name));
+    assert!(pending.has_room_for_backlog());
+    assert_eq!(pending.choose_proposals(Flush::Final, |_| false).len(), MAX_WAITING + 3);
+    assert!(!pending.has_backlog());
+}
+
+#[test]
+fn a_proposal_that_is_not_built_holds_back_its_flush_and_a_promotion() {
+    let (mut pending, key) = (outdated(1), ObjectKey::new("shop", "0"));
+    assert_eq!((pending.awaits_flush(&key), pending.written_flushes()), (true, 0));
+    assert_eq!(pending.take_keys_to_queue(), []);
+
+    pending.mark_without_proposal(&key);
+
+    assert_eq!((pending.awaits_flush(&key), pending.written_flushes()), (false, 1));
+    assert_eq!(pending.take_keys_to_queue(), [key]);
+}
+
+#[test]
+fn counts_that_are_due_do_not_delay_the_saving_of_others() {
+    let mut fixture = Fixture::new();
+    fixture.connect_to("db");
+    fixture.flush(0);
+    fixture.write();
+    fixture.connect_to("db");
+    fixture.flush(1);
+    assert!(fixture.flush(11));
+    let now = fixture.start + Duration::from_mins(11);
+    assert_eq!((fixture.flushes(), fixture.pending.has_counts_due_at(now)), ((3, 3), true));
+    fixture.write();
+    assert!(!fixture.pending.has_counts_due_at(now));
+}
+
 fn violation(id: u64, count: i64) -> Violation {
     serde_json::from_value(serde_json::json!({
         "id": format!("v{id}"), "direction": "Egress", "source": {}, "dest": {}, "protocol": "TCP", "dstPort": 1,

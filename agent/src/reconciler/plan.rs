@@ -75,7 +75,8 @@ impl Reconciler {
         if let Some(step) = self.plan_application(key) {
             return Plan { steps: vec![step], draft: None };
         }
-        let cluster = self.cluster_state(key);
+        let policy = self.policy(key);
+        let cluster = self.cluster_state(policy.as_ref());
         let mut cache = self.cache.lock();
         if let Some(object) = cache.unreadable(key) {
             let steps = vec![reconcile::report_unreadable(unreadable_key(object), &object.message)];
@@ -83,7 +84,12 @@ impl Reconciler {
             return Plan { steps, draft: None };
         }
         let is_refused = cache.pending.is_refused(key);
-        let (proposal, policy) = (cache.proposal(key), cache.policy(key));
+        // The policy may have changed while the cache was not locked.
+        let is_current = |policy: &WorkloadNetworkPolicy| {
+            cache.outline(key).is_some_and(|outline| outline.metadata == policy.metadata)
+        };
+        let policy = policy.filter(is_current).or_else(|| cache.policy(key));
+        let proposal = cache.proposal(key);
         let stored = Stored { key, proposal: proposal.as_ref(), policy: policy.as_ref() };
         let steps = self.plan_annotated(&cache, stored, &cluster);
         if !steps.is_empty() {
@@ -230,17 +236,15 @@ impl Reconciler {
     }
 
     /// Reads what the index shows. The index is not locked together with the cache.
-    fn cluster_state(&self, key: &ObjectKey) -> ClusterState {
-        let policy = self.policy(key);
-        let missed_pods = policy.as_ref().map(|policy| self.enforcement.missed_pods(policy));
-        let (enforcer, companion_refusal) = policy.as_ref().map_or_else(
+    fn cluster_state(&self, policy: Option<&WorkloadNetworkPolicy>) -> ClusterState {
+        let missed_pods = policy.map(|policy| self.enforcement.missed_pods(policy));
+        let (enforcer, companion_refusal) = policy.map_or_else(
             || (self.enforcement.enforcer(), None),
             |policy| self.enforcement.of_policy(policy),
         );
-        let bypassed_by = policy.as_ref().and_then(|policy| self.enforcement.bypassed_by(policy));
-        let has_dns_proxy =
-            policy.as_ref().is_some_and(|policy| self.enforcement.has_dns_proxy(policy));
-        let waiting = policy.as_ref().filter(|_| self.enforcement.waits_for_nodes());
+        let bypassed_by = policy.and_then(|policy| self.enforcement.bypassed_by(policy));
+        let has_dns_proxy = policy.is_some_and(|policy| self.enforcement.has_dns_proxy(policy));
+        let waiting = policy.filter(|_| self.enforcement.waits_for_nodes());
         let nodes = waiting.map(|policy| self.enforcement.node_versions(policy));
         let policy = policy.filter(|policy| has_root_namespace(policy.spec.backend));
         ClusterState {
@@ -256,7 +260,7 @@ impl Reconciler {
             outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,
             bypassed_by,
-            reach: policy.and_then(|policy| self.enforcement.reach(&policy)),
+            reach: policy.and_then(|policy| self.enforcement.reach(policy)),
         }
     }
 }

@@ -185,16 +185,17 @@ impl Reconciler {
             metadata.uid.clone_from(&earlier.uid);
         }
         let stored = match operation {
-            Operation::Create => self.writer.create(&object).await?,
-            Operation::Replace => self.writer.replace(&object).await?,
+            Operation::Create => self.writer.create(&object).await?.meta().clone(),
+            Operation::Replace => self.writer.replace(&object).await?.meta().clone(),
             Operation::ReplaceStatus => self.writer.replace_status(&object).await?,
             Operation::Delete => {
                 self.writer.delete(&object).await?;
                 return Ok(object.meta().uid.clone().map(ExpectedState::Deleted));
             }
         };
-        written.insert(type_name, stored.meta().clone());
-        Ok(stored.meta().resource_version.clone().map(ExpectedState::Version))
+        let version = stored.resource_version.clone();
+        written.insert(type_name, stored);
+        Ok(version.map(ExpectedState::Version))
     }
 }
 

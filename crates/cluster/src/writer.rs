@@ -9,14 +9,15 @@ use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{DeleteParams, Patch, PatchParams, PostParams, Preconditions};
+use kube::api::{DeleteParams, ObjectMeta, Patch, PatchParams, PostParams, Preconditions};
+use kube::core::Request;
 use kube::{Api, Client, Resource, ResourceExt as _};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::registry::Registry;
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use tokio::time::timeout;
 
@@ -70,6 +71,12 @@ struct Labels {
     outcome: &'static str,
 }
 
+/// What is read of the answer to a write.
+#[derive(Deserialize)]
+struct Stored {
+    metadata: ObjectMeta,
+}
+
 // === impl Metrics ===
 
 impl Metrics {
@@ -107,10 +114,19 @@ impl Writer {
     }
 
     /// Replaces the whole status. The stored resource version must be that of `object`.
-    pub async fn replace_status<K: WritableObject>(&self, object: &K) -> Result<K, WriteError> {
-        let name = object.name_any();
-        let request =
-            async { self.api(object).replace_status(&name, &post_params(), object).await };
+    ///
+    /// Returns only the new metadata: this is the most frequent request, and its objects are large.
+    pub async fn replace_status<K: WritableObject>(
+        &self,
+        object: &K,
+    ) -> Result<ObjectMeta, WriteError> {
+        let request = async {
+            let body = serde_json::to_vec(object).map_err(kube::Error::SerdeError)?;
+            let request = Request::new(self.api(object).resource_url())
+                .replace_subresource("status", &object.name_any(), &post_params(), body)
+                .map_err(kube::Error::BuildRequest)?;
+            Ok(self.client.request::<Stored>(request).await?.metadata)
+        };
         self.send(Verb::PatchStatus, object, request).await
     }
 

@@ -23,6 +23,7 @@ mod denial_by_others;
 mod endpoint;
 mod hidden_network;
 mod in_force;
+mod sharing;
 mod traffic;
 mod violation;
 
@@ -30,6 +31,7 @@ pub use comparison::{Comparison, DenyingPolicy, describe_edge};
 pub use compiled::Monitor;
 pub(crate) use denial_by_others::denial_to_violation;
 use in_force::InForce;
+pub use sharing::SharedLabels;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};
 pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};

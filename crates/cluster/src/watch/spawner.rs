@@ -8,7 +8,7 @@ use netenf_api::WorkloadNetworkPolicy;
 use netenf_objects::Object;
 use netenf_objects::object::{self, PolicyDocument};
 use serde::de::DeserializeOwned;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::task::JoinSet;
 
 use super::kind_watch::{KindWatch, ParseError, WatchContext};
@@ -80,13 +80,13 @@ impl Spawner {
         let apis = vec![Api::<RawObject<K>>::all(self.client.clone())];
         self.spawn(kind, apis, move |mut object| {
             trim::keep_own_managed_fields(&mut object);
-            let document = json!(object);
+            let document = object.into_document();
             K::deserialize(&document).map(trim).or_else(|error| {
                 if kind == Kind::Policy
                     && let Some(policy) =
                         WorkloadNetworkPolicy::without_unreadable_status(&document)
                 {
-                    let (namespace, name) = (&object.metadata.namespace, &object.metadata.name);
+                    let (namespace, name) = (&policy.metadata.namespace, &policy.metadata.name);
                     tracing::warn!(namespace, name, %error, "ignoring a part of a policy's status");
                     return Ok(trim::policy(policy));
                 }

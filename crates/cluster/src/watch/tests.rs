@@ -178,6 +178,21 @@ async fn an_unreadable_object_keeps_all_fields_and_does_not_affect_others() {
 }
 
 #[test]
+fn of_its_own_managed_fields_the_agent_keeps_only_the_labels() {
+    let labels = json!({"f:labels": {"f:team": {}}});
+    let all =
+        json!({"f:metadata": {"f:labels": {"f:team": {}}, "f:annotations": {}}, "f:spec": {}});
+    let with_fields =
+        |fields: &serde_json::Value| -> k8s_openapi::api::networking::v1::NetworkPolicy {
+            let entry = json!({"manager": crate::writer::FIELD_MANAGER, "fieldsV1": fields});
+            serde_json::from_value(json!({"metadata": {"managedFields": [entry]}})).unwrap()
+        };
+    let mut policy = with_fields(&all);
+    super::trim::keep_own_managed_fields(&mut policy);
+    assert_eq!(policy, with_fields(&json!({"f:metadata": labels})));
+}
+
+#[test]
 fn the_enforcer_of_nodes_watches_only_the_kinds_of_kubernetes() {
     let groups = Kind::for_enforcing().flat_map(Kind::resources);
     let mut groups: Vec<&str> =

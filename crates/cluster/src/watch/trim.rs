@@ -13,6 +13,7 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::FieldsV1;
 use kube::Resource;
 use kube::core::PartialObjectMeta;
 use netenf_api::metadata::trim_managed_fields;
@@ -181,9 +182,17 @@ fn writable<K: Resource>(mut object: K) -> K {
     object
 }
 
-/// Removes all managed fields except those of the agent, and the names of Argo CD and Flux.
+/// Removes all managed fields except the agent's labels, and the names of Argo CD and Flux. The
+/// agent's other fields would take more memory than the rest of a compressed object.
 pub(super) fn keep_own_managed_fields<K: Resource>(object: &mut K) {
-    trim_managed_fields(object.meta_mut(), Some(FIELD_MANAGER));
+    let metadata = object.meta_mut();
+    trim_managed_fields(metadata, Some(FIELD_MANAGER));
+    for entry in metadata.managed_fields.iter_mut().flatten() {
+        let fields = entry.fields_v1.take();
+        let labels = fields.as_ref().and_then(|fields| fields.0.pointer("/f:metadata/f:labels"));
+        entry.fields_v1 =
+            labels.map(|labels| FieldsV1(json!({"f:metadata": {"f:labels": labels}})));
+    }
 }
 
 /// Removes the managed fields and the annotation of `kubectl apply`.

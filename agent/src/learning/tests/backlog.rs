@@ -1,0 +1,54 @@
+//! More proposals change than can be written soon.
+
+use super::*;
+use crate::pending_changes::COUNTS_INTERVAL;
+
+const CLIENTS: i64 = 700;
+
+/// Each client calls a server of its own, so there are twice as many proposals.
+fn connect_all(term: &mut Term, start: i64) {
+    for number in 0..CLIENTS {
+        let (client, server) = (format!("client-{number}"), format!("server-{number}"));
+        term.add_record(Record::Flow(opened_connection(&client, &server, 1, start + number)));
+    }
+}
+
+/// Flushes and writes until no proposal is left. Returns the most writes of one flush.
+fn write_all(agent: &Agent, term: &mut Term, server: &mut ApiServer, now: Instant) -> u64 {
+    let mut most = 0;
+    loop {
+        let before = server.writes;
+        term.flush(false, Flush::Periodic(now));
+        assert!(agent.write(server).is_ok());
+        most = most.max(server.writes - before);
+        if !agent.learning.cache.lock().pending.has_backlog() {
+            return most;
+        }
+    }
+}
+
+#[test]
+fn all_rules_and_counts_are_written_a_part_at_a_time() {
+    let mut server = ApiServer { max_writes: u64::MAX, ..ApiServer::default() };
+    let agent = Agent::start(&server);
+    let (mut term, start) = (Term::new(&agent.learning, Resume::default()), Instant::now());
+    let all_counts = |count| vec![count; usize::try_from(2 * CLIENTS).unwrap()];
+    let (sender, acknowledged) = watch::channel(0);
+
+    connect_all(&mut term, 1_000);
+    term.receive(Delivery::Receipt(Receipt::new(1, sender)));
+    term.flush(false, Flush::Periodic(start));
+    assert!(agent.write(&mut server).is_ok());
+    term.acknowledge_written();
+    assert_eq!((server.proposals.len(), *acknowledged.borrow()), (256, 0));
+    assert_eq!(write_all(&agent, &mut term, &mut server, start), 2 * 256);
+    term.acknowledge_written();
+    assert_eq!(*acknowledged.borrow(), 1);
+    assert_eq!(server.counts().into_values().collect::<Vec<_>>(), all_counts(1));
+
+    connect_all(&mut term, 2_000);
+    assert_eq!(write_all(&agent, &mut term, &mut server, start), 0, "only counts changed");
+    connect_all(&mut term, 3_000);
+    assert_eq!(write_all(&agent, &mut term, &mut server, start + COUNTS_INTERVAL), 256);
+    assert_eq!(server.counts().into_values().collect::<Vec<_>>(), all_counts(3));
+}
