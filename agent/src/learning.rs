@@ -154,7 +154,7 @@ impl Learning {
         flushes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_open, mut records) = (true, Vec::with_capacity(BATCH));
         let (mut running, mut saving) = (RunningFlush::default(), JoinSet::new());
-        let (mut backlog_checks, mut has_backlog) = (interval(BACKLOG_INTERVAL), false);
+        let mut backlog_checks = interval(BACKLOG_INTERVAL);
         let mut final_state = State::Idle;
         let must_stop = loop {
             tokio::select! {
@@ -183,14 +183,11 @@ impl Learning {
                         }
                     }
                 }
-                _ = backlog_checks.tick(), if has_backlog && running.0.is_none() => {
-                    if self.cache.lock().pending.has_room_for_backlog() {
-                        flushes.reset_immediately();
-                    }
+                _ = backlog_checks.tick(), if term.has_unfinished_flush() => {
+                    running.start(term.continue_flush(Flush::Periodic(Instant::now())));
                 }
                 finished = running.finish() => {
                     term.finish_flush(finished);
-                    has_backlog = self.cache.lock().pending.has_backlog();
                     backlog_checks.reset();
                     self.report_progress(&source, &flows);
                     self.save_counts(&mut term, &mut saving);

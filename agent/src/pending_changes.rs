@@ -37,6 +37,7 @@ use change::{PendingChange, Progress, StoredUntil, UnansweredWrite, merge_with_l
 pub(crate) use draft::{Draft, DraftOutcome, LearnedProposal};
 pub(crate) use saved_object::SavedObject;
 
+mod backlog;
 mod change;
 mod draft;
 mod saved_object;
@@ -44,13 +45,6 @@ mod saved_object;
 /// How long changed counts wait if nothing else changed. Writing them with each flush would
 /// overload the API server.
 pub(crate) const COUNTS_INTERVAL: Duration = Duration::from_mins(10);
-
-/// How many built proposals may wait for their write.
-const MAX_WAITING: usize = 256;
-
-/// How many proposals a flush may build in any case, so that objects that cannot be written do not
-/// hold up the others.
-const MIN_BUILT: usize = 16;
 
 /// Whether changed counts may wait for a later flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -93,68 +87,21 @@ impl PendingChanges {
 
     /// Adds the connections that were counted for known rules since the last flush.
     pub(crate) fn add_counts(&mut self, key: ObjectKey, new: &Proposal, flush: Flush) {
+        let progress = self.progress();
         let change = self.changes.entry(key).or_default();
         change.subject.get_or_insert_with(|| (new.subject.clone(), new.direction));
         change.add_counts(new, flush.time());
-    }
-
-    /// The subjects whose proposals this flush builds: as many as can be written soon, rules before
-    /// counts and the oldest first. `is_urgent` proposals never wait.
-    pub(crate) fn choose_proposals(
-        &mut self,
-        flush: Flush,
-        is_urgent: impl Fn(&ObjectKey) -> bool,
-    ) -> HashSet<(Workload, Direction)> {
-        let room = MAX_WAITING.saturating_sub(self.waiting_proposals()).max(MIN_BUILT);
-        let (mut chosen, mut others) = (HashSet::new(), Vec::new());
-        for (key, change) in self.changes.iter().filter(|(_, change)| change.needs_proposal(flush))
-        {
-            // Violations are written together with the counts of the same time.
-            let has_write = change.learned.is_some() || !change.violations.is_empty();
-            if flush == Flush::Final || has_write || change.is_awaited || is_urgent(key) {
-                chosen.extend(change.subject.clone());
-            } else if change.subject.is_some() {
-                others.push(change);
-            }
+        // The rules of a deleted object return with their next connection.
+        if change.lacks_deleted_rules {
+            change.is_outdated = true;
+            change.written_before.get_or_insert(progress);
         }
-        others.sort_unstable_by_key(|change| {
-            let since = change.written_before.map_or(u64::MAX, |progress| progress.flushes);
-            (since, change.counts_since)
-        });
-        self.has_backlog = others.len() > room;
-        chosen.extend(others.into_iter().take(room).filter_map(|change| change.subject.clone()));
-        chosen
-    }
-
-    /// Records that the learner has no proposal for a chosen subject, which is deleted for example.
-    pub(crate) fn mark_without_proposal(&mut self, key: &ObjectKey) {
-        if let Some(change) = self.changes.get_mut(key) {
-            (change.is_outdated, change.lacks_proposal) = (false, true);
-            change.clear_progress_if_written();
-        }
-    }
-
-    /// Whether the last flush left proposals for a later one.
-    pub(crate) fn has_backlog(&self) -> bool {
-        self.has_backlog
-    }
-
-    /// Whether the next flush should begin early, since the writers will soon have nothing to do.
-    pub(crate) fn has_room_for_backlog(&self) -> bool {
-        self.has_backlog && self.waiting_proposals() <= MAX_WAITING / 4
     }
 
     /// Whether counts that were due at `time` are not written yet.
     pub(crate) fn has_counts_due_at(&self, time: Instant) -> bool {
         let mut changes = self.changes.values().filter(|change| !change.is_given_up);
         changes.any(|change| change.has_due_counts(Flush::Periodic(time)))
-    }
-
-    fn waiting_proposals(&self) -> usize {
-        self.changes
-            .values()
-            .filter(|change| change.learned.is_some() && !change.is_refused)
-            .count()
     }
 
     /// Adds the current state of a proposal, observed until `until`. Returns whether there is
@@ -419,7 +366,7 @@ impl PendingChanges {
     /// [`Self::retry_given_up`] is called. It does not hold back [`Self::written_until`].
     pub(crate) fn give_up(&mut self, key: &ObjectKey) {
         let Some(change) = self.changes.get_mut(key) else { return };
-        change.is_given_up = true;
+        (change.is_given_up, change.is_stale) = (true, false);
         change.written_before.take_if(|_| !change.is_outdated);
         if let Some(learned) = change.learned.take() {
             change.compared_hash = Some(learned.content_hash);
@@ -453,6 +400,7 @@ impl PendingChanges {
         }
         change.deleted_at = self.flushed_until;
         change.deleted_counts = Some(change.written_counts.clone());
+        change.lacks_deleted_rules = true;
     }
 
     /// Records that the agent wrote the object with that key, which has `version` since then.

@@ -1,6 +1,6 @@
 //! Finds what changed since the last flush, while learning continues.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
@@ -8,7 +8,7 @@ use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
-use netenf_learn::{BuildCache, Change, Direction, Snapshot, Timestamp, Workload};
+use netenf_learn::{BuildCache, Change, Direction, Snapshot, Workload};
 use netenf_objects::Index;
 
 use super::Learning;
@@ -35,6 +35,8 @@ pub(super) struct FlushTask {
     pub(super) saves_counts: bool,
     /// Whether the source has no more records. No proposal is then left for a later flush.
     pub(super) has_ended: bool,
+    /// Whether it only builds more proposals from the snapshot of the last flush.
+    pub(super) is_continuation: bool,
 }
 
 /// What the next flush needs of a finished one.
@@ -46,6 +48,8 @@ pub(super) struct FinishedFlush {
     pub(super) counts: Option<SavedCounts>,
     /// Whether an attempt was left for a later flush.
     pub(super) has_waiting_attempts: bool,
+    /// Its snapshot, if some proposals are not built yet.
+    pub(super) unfinished: Option<Snapshot<Arc<RwLock<Index>>>>,
 }
 
 // === impl FlushTask ===
@@ -54,23 +58,34 @@ impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
     pub(super) fn run(mut self) -> FinishedFlush {
-        let started = Instant::now();
-        let result = self.add_changes();
-        let (until, proposals) = (result.window.map(|(_, last)| last), result.proposal_count);
-        let violations_by_policy = evaluate(&self.learning, &mut self.violations, result);
-        let chosen = self.learning.cache.lock().pending.choose_proposals(self.flush, |key| {
-            self.has_ended || violations_by_policy.get(key).is_some_and(|found| !found.is_empty())
-        });
-        self.add_proposals(&chosen, until);
-        let Self { learning, snapshot, mut violations, built, receipts, saves_counts, .. } = self;
-        let (funnel, edges) =
-            (violations.reclassify(built.funnel(&snapshot)), built.working_edges());
+        let counts = if self.is_continuation {
+            self.add_proposals(|_| false);
+            let keys = self.learning.cache.lock().pending.take_keys_to_queue();
+            self.learning.enqueue(keys);
+            None
+        } else {
+            self.flush()
+        };
+        let Self { learning, snapshot, violations, built, receipts, .. } = self;
         let has_waiting_attempts = snapshot.has_waiting_attempts();
-        drop(snapshot);
-        report_drops(&learning, &std::mem::take(&mut violations.new_drops));
+        let has_backlog = learning.cache.lock().pending.has_backlog();
+        let unfinished = has_backlog.then_some(snapshot);
+        FinishedFlush { violations, built, receipts, counts, has_waiting_attempts, unfinished }
+    }
+
+    /// Returns the counts that no object holds, if they are saved.
+    fn flush(&mut self) -> Option<SavedCounts> {
+        let (started, until) = (Instant::now(), self.snapshot.last_observed());
+        let result = self.add_changes();
+        let proposals = result.proposal_count;
+        let (found, has_ended) =
+            (evaluate(&self.learning, &mut self.violations, result), self.has_ended);
+        self.add_proposals(|key| has_ended || found.contains_key(key));
+        let learning = &self.learning;
+        report_drops(learning, &std::mem::take(&mut self.violations.new_drops));
         let mut cache = learning.cache.lock();
         let mut changed = cache.pending.take_keys_to_queue();
-        for (key, violations) in violations_by_policy {
+        for (key, violations) in found {
             let is_urgent = cache
                 .outline(&key)
                 .is_some_and(|policy| has_new_unexpected_denial(policy, &violations));
@@ -81,20 +96,16 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
-        let waiting = saves_counts.then(|| cache.waiting_counts());
+        let waiting = self.saves_counts.then(|| cache.waiting_counts());
         drop(cache);
         learning.enqueue(changed);
+        let funnel = self.violations.reclassify(self.built.funnel(&self.snapshot));
+        let edges = self.built.working_edges();
         learning.status.set_learned(&funnel, edges, until, now());
         learning.metrics.set_learned(learning.source.name(), &funnel, edges, proposals);
-        learning.metrics.set_differences(violations.differences);
+        learning.metrics.set_differences(self.violations.differences);
         learning.metrics.observe_flush(started.elapsed());
-        let counts = waiting.map(|objects| SavedCounts {
-            collected: now(),
-            until,
-            is_final: false,
-            objects,
-        });
-        FinishedFlush { violations, built, receipts, counts, has_waiting_attempts }
+        waiting.map(|objects| SavedCounts { collected: now(), until, is_final: false, objects })
     }
 
     /// Adds new counts to the pending changes, and marks the proposals in which more has changed.
@@ -110,11 +121,13 @@ impl FlushTask {
         })
     }
 
-    /// Builds the chosen proposals, and adds them to the pending changes.
-    fn add_proposals(&mut self, chosen: &HashSet<(Workload, Direction)>, until: Option<Timestamp>) {
+    /// Builds the proposals that can be written soon, and adds them to the pending changes.
+    fn add_proposals(&mut self, is_urgent: impl Fn(&ObjectKey) -> bool) {
         let (cache, limits) = (&self.learning.cache, self.learning.config.limits);
+        let until = self.snapshot.last_observed();
+        let chosen = cache.lock().pending.choose_proposals(self.flush, is_urgent);
         let mut missing = chosen.clone();
-        self.built.build(&self.snapshot, chosen, |proposal| {
+        self.built.build(&self.snapshot, &chosen, |proposal| {
             missing.remove(&(proposal.subject.clone(), proposal.direction));
             let key = key_of(&proposal);
             cache.lock().pending.add_proposal(key, proposal, (limits, until), self.flush);
@@ -171,6 +184,7 @@ pub(super) fn evaluate(
             violation.count = violation.count.max(1);
         }
     }
+    found.retain(|_, violations| !violations.is_empty());
     found
 }
 

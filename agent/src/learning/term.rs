@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
-use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Timestamp, Verdict};
+use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Snapshot, Timestamp, Verdict};
 use netenf_objects::Index;
 use netenf_proto::netenf::v1::Provider;
 
@@ -38,6 +38,8 @@ pub(super) struct Term {
     violations: ViolationTracker,
     /// Empty while a flush uses it.
     built: BuildCache,
+    /// The snapshot of the last flush, while some of its proposals are not built.
+    unfinished: Option<Snapshot<Arc<RwLock<Index>>>>,
     expiry: Expiry,
     /// The flows that found no room and are not reported yet, and the time of the last one. `None`
     /// until the first.
@@ -110,6 +112,7 @@ impl Term {
             has_new_counts: false,
             counts: None,
             built: BuildCache::default(),
+            unfinished: None,
             expiry: Expiry::default(),
             over_limit: None,
             most_edges: 0,
@@ -235,7 +238,7 @@ impl Term {
     /// Marks everything learned so far as written, for objects that count until `checkpoint` or
     /// later.
     fn pass_checkpoint(&mut self, checkpoint: Timestamp) {
-        self.built = BuildCache::default();
+        (self.built, self.unfinished) = (BuildCache::default(), None);
         let mut result = self.learner.result();
         let proposals = mem::take(&mut result.proposals);
         let violations = evaluate(&self.learning, &mut self.violations, result);
@@ -272,6 +275,7 @@ impl Term {
         if has_ended || self.overlap.as_ref().is_some_and(|it| it.is_over(Instant::now())) {
             self.end_overlap();
         }
+        self.unfinished = None;
         self.learner.keep_deleted_workloads();
         self.close_old_connections();
         self.learning.status.set_last_success(self.learner.last_success());
@@ -320,6 +324,30 @@ impl Term {
         None
     }
 
+    /// Whether some proposals of the last flush are not built.
+    pub(super) fn has_unfinished_flush(&self) -> bool {
+        self.unfinished.is_some()
+    }
+
+    /// Starts to build more proposals of the last flush, if the writers have room for them.
+    ///
+    /// It takes no new snapshot. The objects would then count until many different times, and the
+    /// next leader can tell only a few of these apart.
+    pub(super) fn continue_flush(&mut self, flush: Flush) -> Option<FlushTask> {
+        let has_room = self.learning.cache.lock().pending.has_room_for_backlog();
+        Some(FlushTask {
+            snapshot: self.unfinished.take_if(|_| has_room)?,
+            learning: Arc::clone(&self.learning),
+            violations: mem::take(&mut self.violations),
+            built: mem::take(&mut self.built),
+            receipts: Vec::new(),
+            flush,
+            saves_counts: false,
+            has_ended: false,
+            is_continuation: true,
+        })
+    }
+
     /// Frees the memory of old connections. A recording keeps them: its lines may be in any order.
     fn close_old_connections(&mut self) {
         if self.learning.source.history() != History::Complete
@@ -365,7 +393,8 @@ impl Term {
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
     pub(super) fn finish_flush(&mut self, finished: FinishedFlush) {
         (self.violations, self.built) = (finished.violations, finished.built);
-        self.has_waiting_attempts = finished.has_waiting_attempts;
+        (self.has_waiting_attempts, self.unfinished) =
+            (finished.has_waiting_attempts, finished.unfinished);
         if let Some(counts) = finished.counts {
             let flushes = self.learning.cache.lock().pending.flushes();
             self.counts = Some((flushes, counts));
@@ -417,6 +446,7 @@ impl Term {
             flush,
             saves_counts,
             has_ended: false,
+            is_continuation: false,
         }
     }
 

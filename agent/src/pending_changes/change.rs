@@ -43,6 +43,8 @@ pub(super) struct PendingChange {
     pub(super) deleted_counts: Option<ConnectionCounts>,
     /// Until when flows were learned then. The time before does not count for the new object.
     pub(super) deleted_at: Option<Timestamp>,
+    /// Whether some of these rules have not returned yet.
+    pub(super) lacks_deleted_rules: bool,
     /// The latest proposal, if it may have to be written.
     pub(super) learned: Option<Arc<LearnedProposal>>,
     /// Since when changed counts wait.
@@ -98,10 +100,12 @@ impl PendingChange {
     /// Whether a flush has to build its proposal.
     pub(super) fn needs_proposal(&self, flush: Flush) -> bool {
         let is_queued_for_counts = self.learned.as_ref().is_some_and(|learned| learned.is_due);
-        let must_compare =
-            self.is_stale || (self.flushed.is_some() && (self.is_absent || self.waiting.is_none()));
+        let lacks_counts = self.flushed.is_some() && (self.is_absent || self.waiting.is_none());
+        // What the API server keeps refusing is not built again only for its counts.
+        let writes_counts = !self.is_given_up || flush == Flush::Final;
+        let must_compare = self.is_stale || (writes_counts && lacks_counts);
         self.is_outdated
-            || (self.has_due_counts(flush) && !is_queued_for_counts)
+            || (writes_counts && self.has_due_counts(flush) && !is_queued_for_counts)
             || (must_compare && self.learned.is_none() && !self.lacks_proposal)
     }
 
@@ -122,9 +126,8 @@ impl PendingChange {
             self.flushed.get_or_insert_with(|| (self.written_total, self.written_counts.clone()));
         *total = total.wrapping_add(1);
         counts.add_to_known(&new.counts());
-        // A proposal that waits must have all counts until the time that it is written with. The
-        // rules of a deleted object return with their next connection.
-        self.is_outdated |= self.learned.is_some() || self.deleted_counts.is_some();
+        // A proposal that waits must have all counts until the time that it is written with.
+        self.is_outdated |= self.learned.is_some();
     }
 
     /// Whether something has yet to be written.
@@ -147,18 +150,22 @@ impl PendingChange {
         unwritten
     }
 
-    /// A hash that changes when `proposal` has new information for the stored object.
-    pub(super) fn content_hash(&self, proposal: &Proposal) -> u64 {
-        match self.deleted_counts {
-            None => proposal.content_hash(),
-            Some(_) => self.unwritten(proposal).content_hash(),
+    /// A hash that changes when `proposal` has new information for the stored object. Also records
+    /// whether the rules of a deleted object have returned.
+    pub(super) fn content_hash(&mut self, proposal: &Proposal) -> u64 {
+        if self.deleted_counts.is_none() {
+            return proposal.content_hash();
         }
+        let returned = self.unwritten(proposal);
+        self.lacks_deleted_rules = returned.evidence.len() < proposal.evidence.len()
+            || returned.uncovered.len() < proposal.uncovered.len();
+        returned.content_hash()
     }
 
     /// Records that `learned` was compared with the stored object, and written if it had to be.
     pub(super) fn finish_learned(&mut self, learned: &Arc<LearnedProposal>, outcome: DraftOutcome) {
         self.compared_hash = Some(learned.content_hash);
-        self.is_stale = false;
+        (self.is_stale, self.is_given_up) = (false, false);
         self.is_absent = matches!(outcome, DraftOutcome::Skipped { is_absent: true, .. });
         if !matches!(outcome, DraftOutcome::Skipped { keep_counts: true, .. }) {
             (self.written_total, self.written_counts) = (learned.total, learned.counts.clone());
@@ -172,7 +179,7 @@ impl PendingChange {
     /// Clears `written_before` if nothing waits.
     pub(super) fn clear_progress_if_written(&mut self) {
         let has_violations = !self.violations.is_empty() || !self.drafted_violations.is_empty();
-        if self.learned.is_none() && !self.is_outdated && !has_violations {
+        if self.learned.is_none() && !self.is_outdated && (!has_violations || self.is_given_up) {
             self.written_before = None;
         }
     }

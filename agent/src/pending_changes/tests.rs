@@ -2,6 +2,7 @@ use std::time::{Duration, Instant};
 
 use netenf_learn::{Config, Learner, NoObjects};
 
+use super::backlog::MAX_WAITING;
 use super::*;
 use crate::test_flow::opened_connection;
 
@@ -216,6 +217,26 @@ fn a_proposal_that_is_not_built_holds_back_its_flush_and_a_promotion() {
 
     assert_eq!((pending.awaits_flush(&key), pending.written_flushes()), (false, 1));
     assert_eq!(pending.take_keys_to_queue(), [key]);
+}
+
+#[test]
+fn what_is_given_up_is_not_built_for_its_counts_and_holds_nothing_back() {
+    let mut fixture = Fixture::new();
+    fixture.connect_to("db");
+    fixture.pending.add_violations(web_egress(), vec![violation(1, 1)]);
+    fixture.flush(0);
+    fixture.pending.object_changed(&web_egress(), Some("8"));
+    fixture.draft();
+    fixture.pending.give_up(&web_egress());
+
+    let later = Flush::Periodic(fixture.start + COUNTS_INTERVAL);
+    assert_eq!(fixture.pending.choose_proposals(later, |_| false).len(), 0);
+
+    // A change of the cluster's objects lets the proposal be compared again.
+    let subject = (Workload::new("shop", "Deployment", "web"), Direction::Egress);
+    fixture.pending.mark_outdated(web_egress(), subject);
+    assert!(!fixture.flush(1));
+    assert_eq!(fixture.flushes(), (2, 2));
 }
 
 #[test]

@@ -13,17 +13,16 @@ fn connect_all(term: &mut Term, start: i64) {
     }
 }
 
-/// Flushes and writes until no proposal is left. Returns the most writes of one flush.
+/// Flushes once, and writes until no proposal is left. Returns the most writes at a time.
 fn write_all(agent: &Agent, term: &mut Term, server: &mut ApiServer, now: Instant) -> u64 {
     let mut most = 0;
+    term.flush(false, Flush::Periodic(now));
     loop {
         let before = server.writes;
-        term.flush(false, Flush::Periodic(now));
         assert!(agent.write(server).is_ok());
         most = most.max(server.writes - before);
-        if !agent.learning.cache.lock().pending.has_backlog() {
-            return most;
-        }
+        let Some(task) = term.continue_flush(Flush::Periodic(now)) else { return most };
+        term.finish_flush(task.run());
     }
 }
 
@@ -51,4 +50,28 @@ fn all_rules_and_counts_are_written_a_part_at_a_time() {
     connect_all(&mut term, 3_000);
     assert_eq!(write_all(&agent, &mut term, &mut server, start + COUNTS_INTERVAL), 256);
     assert_eq!(server.counts().into_values().collect::<Vec<_>>(), all_counts(3));
+}
+
+#[test]
+fn a_report_waits_until_the_rules_of_all_deleted_proposals_have_returned() {
+    let mut server = ApiServer { max_writes: u64::MAX, ..ApiServer::default() };
+    let agent = Agent::start(&server);
+    let (mut term, now) = (Term::new(&agent.learning, Resume::default()), Instant::now());
+    connect_all(&mut term, 1_000);
+    write_all(&agent, &mut term, &mut server, now);
+    let expected = server.counts();
+    server.proposals.clear();
+    agent.learning.cache.lock().apply(&Change::Listed(Kind::Proposal, ObjectNames::default()));
+
+    let (sender, acknowledged) = watch::channel(0);
+    connect_all(&mut term, 2_000);
+    term.receive(Delivery::Receipt(Receipt::new(1, sender)));
+    term.flush(false, Flush::Periodic(now));
+    assert!(agent.write(&mut server).is_ok());
+    term.acknowledge_written();
+    assert_eq!((server.proposals.len(), *acknowledged.borrow()), (256, 0));
+
+    write_all(&agent, &mut term, &mut server, now);
+    term.acknowledge_written();
+    assert_eq!((server.counts(), *acknowledged.borrow()), (expected, 1));
 }

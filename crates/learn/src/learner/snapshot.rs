@@ -8,6 +8,7 @@ use super::forwarded::ForwardedRequests;
 use super::outside_addresses::OutsideAddresses;
 use crate::cluster_lookup::ClusterLookup;
 use crate::connection_table::{ConnectionTable, IcmpErrors};
+use crate::time::Timestamp;
 use crate::totals::{CountContext, Map};
 
 /// Everything that a learner observed until the snapshot was taken.
@@ -76,6 +77,11 @@ impl<D: ClusterLookup> Snapshot<D> {
     /// Whether an attempt waits for the report of its answer.
     pub fn has_waiting_attempts(&self) -> bool {
         self.0.connection_totals.has_waiting_attempts
+    }
+
+    /// The time of the newest observation.
+    pub fn last_observed(&self) -> Option<Timestamp> {
+        self.0.last_observed
     }
 
     /// The learner of that time. All its connections are closed.

@@ -109,7 +109,8 @@ impl BuildCache {
         for subject in &chosen {
             is_chosen[subject.identity as usize] = true;
         }
-        let is_wanted = |one: u32, other: u32| is_chosen[one as usize] || is_chosen[other as usize];
+        let is_wanted =
+            |client: u32, server: u32| is_chosen[client as usize] || is_chosen[server as usize];
         let merged = edge::merge(learner, groups, &learner.connection_totals, is_wanted);
         let assigner = Assigner::new(learner, Arc::clone(groups), merged, infrastructure);
         let denials = denial::merge(learner, groups, is_wanted);
@@ -133,7 +134,9 @@ impl BuildCache {
         for row in &self.rows {
             let mut sides = row.sides;
             if self.is_limited {
-                for subject in row.drafted().filter(|it| self.slots.get(*it).is_over_limit) {
+                for subject in
+                    row.drafted().filter(|subject| self.slots.get(*subject).is_over_limit)
+                {
                     *sides.of(subject.direction) = SideOutcome::Uncovered;
                 }
             }

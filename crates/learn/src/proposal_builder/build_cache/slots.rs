@@ -39,13 +39,13 @@ impl Slots {
     }
 
     pub(super) fn get(&self, subject: Subject) -> &Slot {
-        let own = &self.0[subject.identity as usize];
-        subject.direction.subject_and_peer(&own.egress, &own.ingress).0
+        let slots = &self.0[subject.identity as usize];
+        subject.direction.subject_and_peer(&slots.egress, &slots.ingress).0
     }
 
     pub(super) fn get_mut(&mut self, subject: Subject) -> &mut Slot {
-        let own = &mut self.0[subject.identity as usize];
-        subject.direction.subject_and_peer(&mut own.egress, &mut own.ingress).0
+        let slots = &mut self.0[subject.identity as usize];
+        subject.direction.subject_and_peer(&mut slots.egress, &mut slots.ingress).0
     }
 
     pub(super) fn subjects(&self) -> impl Iterator<Item = Subject> + use<> {
@@ -79,8 +79,8 @@ impl Slots {
 
     /// Records that all traffic of the chosen identities is assigned again.
     pub(super) fn refresh(&mut self, is_chosen: &[bool], revision: u64) {
-        for (own, _) in self.0.iter_mut().zip(is_chosen).filter(|(_, is_chosen)| **is_chosen) {
-            (own.revision, own.egress.is_outdated, own.ingress.is_outdated) =
+        for (slots, _) in self.0.iter_mut().zip(is_chosen).filter(|(_, is_chosen)| **is_chosen) {
+            (slots.revision, slots.egress.is_outdated, slots.ingress.is_outdated) =
                 (revision, true, true);
         }
     }
@@ -88,27 +88,27 @@ impl Slots {
     /// Chooses some of the identities that were assigned with older objects, the oldest first.
     pub(super) fn choose_oldest(&self, revision: u64, is_chosen: &mut [bool]) {
         let mut older: Vec<_> =
-            self.0.iter().zip(is_chosen).filter(|(own, _)| own.revision != revision).collect();
-        older.sort_by_key(|(own, _)| own.revision);
+            self.0.iter().zip(is_chosen).filter(|(slots, _)| slots.revision != revision).collect();
+        older.sort_by_key(|(slots, _)| slots.revision);
         let mut entries = 0;
-        for (own, is_chosen) in older {
+        for (slots, is_chosen) in older {
             if entries >= REFRESHED_ENTRIES {
                 return;
             }
-            entries += own.egress.entries + own.ingress.entries;
+            entries += slots.egress.entries + slots.ingress.entries;
             *is_chosen = true;
         }
     }
 
     /// Chooses all of them.
     pub(super) fn choose_older(&self, revision: u64, is_chosen: &mut [bool]) {
-        for (own, is_chosen) in self.0.iter().zip(is_chosen) {
-            *is_chosen |= own.revision != revision;
+        for (slots, is_chosen) in self.0.iter().zip(is_chosen) {
+            *is_chosen |= slots.revision != revision;
         }
     }
 
     pub(super) fn has_older(&self, revision: u64) -> bool {
-        self.0.iter().any(|own| own.revision != revision)
+        self.0.iter().any(|slots| slots.revision != revision)
     }
 
     /// Leaves out the proposals of these subjects, and no others.

@@ -44,7 +44,7 @@ impl BuildCache {
     pub fn update<D: ClusterLookup>(
         &mut self,
         snapshot: &Snapshot<D>,
-        mut on_change: impl FnMut(Change<'_>),
+        on_change: impl FnMut(Change<'_>),
     ) -> LearningResult {
         let learner = snapshot.learner();
         let (scope, assigner) = self.merge_changes(learner);
@@ -52,6 +52,33 @@ impl BuildCache {
         self.update_denials(learner);
         self.update_probes(learner, &mut changes);
         let proposal_count = self.apply_proposal_limit(&assigner, learner.config.limits.proposals);
+        self.report(learner, &assigner, &changes, on_change);
+        let is_wanted = |one, other| scope.contains(&self.identities, one, other);
+        let proposals_over_limit = proposal_count.saturating_sub(learner.config.limits.proposals);
+        LearningResult {
+            proposals: Vec::new(),
+            proposal_count: proposal_count - proposals_over_limit,
+            uncovered_count: 0,
+            unassigned: Vec::new(),
+            proposals_over_limit,
+            funnel: self.funnel(snapshot),
+            edges: assigner.observed_edges(changes.listed.into_iter()),
+            denials: denial::merge(learner, assigner.groups(), is_wanted),
+            audited: denial::merge_audited(learner, assigner.groups(), is_wanted),
+            nodes: learner.node_reports.states().collect(),
+            entries_over_limit: learner.entries_over_limit.clone(),
+            window: learner.first_observed.zip(learner.last_observed),
+        }
+    }
+
+    /// Reports the new counts, and then the outdated proposals.
+    fn report<D: ClusterLookup>(
+        &mut self,
+        learner: &Learner<D>,
+        assigner: &Assigner<'_, D>,
+        changes: &RowChanges,
+        mut on_change: impl FnMut(Change<'_>),
+    ) {
         for (subject, new) in &changes.counted {
             if self.slots.get(*subject).has_proposal()
                 && let Some(workload) = assigner.workload(*subject)
@@ -70,22 +97,6 @@ impl BuildCache {
             {
                 on_change(Change::Content(workload, subject.direction));
             }
-        }
-        let is_wanted = |one, other| scope.contains(&self.identities, one, other);
-        let proposals_over_limit = proposal_count.saturating_sub(learner.config.limits.proposals);
-        LearningResult {
-            proposals: Vec::new(),
-            proposal_count: proposal_count - proposals_over_limit,
-            uncovered_count: 0,
-            unassigned: Vec::new(),
-            proposals_over_limit,
-            funnel: self.funnel(snapshot),
-            edges: assigner.observed_edges(changes.listed.into_iter()),
-            denials: denial::merge(learner, assigner.groups(), is_wanted),
-            audited: denial::merge_audited(learner, assigner.groups(), is_wanted),
-            nodes: learner.node_reports.states().collect(),
-            entries_over_limit: learner.entries_over_limit.clone(),
-            window: learner.first_observed.zip(learner.last_observed),
         }
     }
 
@@ -162,10 +173,11 @@ impl BuildCache {
             let RowKey { source, destination, .. } = row.key;
             let position = self.find_row(row.key).ok();
             let earlier = position.map(|position| self.rows[position]);
-            let is_news =
-                earlier.is_none_or(|it| (it.content, it.state) != (row.content, row.state));
-            let is_counted = earlier
-                .is_some_and(|it| (it.observations, it.count) != (row.observations, row.count));
+            let is_news = earlier
+                .is_none_or(|known| (known.content, known.state) != (row.content, row.state));
+            let is_counted = earlier.is_some_and(|known| {
+                (known.observations, known.count) != (row.observations, row.count)
+            });
             if let Some(earlier) = &earlier {
                 (row.sides, row.is_drafted) = (earlier.sides, earlier.is_drafted);
                 self.slots.remove(earlier);
@@ -191,6 +203,14 @@ impl BuildCache {
                 None => added.push(row),
             }
         }
+        self.remove_rows(scope, is_found);
+        added.sort_unstable_by_key(|row| row.key);
+        insert_sorted(&mut self.rows, &added);
+        changes
+    }
+
+    /// Removes the rows in `scope` whose traffic was not found, because it has moved to other rows.
+    fn remove_rows(&mut self, scope: &Scope, is_found: Vec<bool>) {
         let mut is_found = is_found.into_iter();
         self.rows.retain(|row| {
             let is_kept = is_found.next() == Some(true)
@@ -201,9 +221,6 @@ impl BuildCache {
             }
             is_kept
         });
-        added.sort_unstable_by_key(|row| row.key);
-        insert_sorted(&mut self.rows, &added);
-        changes
     }
 
     /// Marks the subjects of denials that are new, or of whose ends more is known.
