@@ -49,7 +49,7 @@ pub(super) struct FinishedFlush {
     /// Whether an attempt was left for a later flush.
     pub(super) has_waiting_attempts: bool,
     /// Its snapshot, if some proposals are not built yet.
-    pub(super) unfinished: Option<Snapshot<Arc<RwLock<Index>>>>,
+    pub(super) unfinished: Option<Box<Snapshot<Arc<RwLock<Index>>>>>,
 }
 
 // === impl FlushTask ===
@@ -69,7 +69,7 @@ impl FlushTask {
         let Self { learning, snapshot, violations, built, receipts, .. } = self;
         let has_waiting_attempts = snapshot.has_waiting_attempts();
         let has_backlog = learning.cache.lock().pending.has_backlog();
-        let unfinished = has_backlog.then_some(snapshot);
+        let unfinished = has_backlog.then(|| Box::new(snapshot));
         FinishedFlush { violations, built, receipts, counts, has_waiting_attempts, unfinished }
     }
 

@@ -39,7 +39,7 @@ pub(super) struct Term {
     /// Empty while a flush uses it.
     built: BuildCache,
     /// The snapshot of the last flush, while some of its proposals are not built.
-    unfinished: Option<Snapshot<Arc<RwLock<Index>>>>,
+    unfinished: Option<Box<Snapshot<Arc<RwLock<Index>>>>>,
     expiry: Expiry,
     /// The flows that found no room and are not reported yet, and the time of the last one. `None`
     /// until the first.
@@ -336,7 +336,7 @@ impl Term {
     pub(super) fn continue_flush(&mut self, flush: Flush) -> Option<FlushTask> {
         let has_room = self.learning.cache.lock().pending.has_room_for_backlog();
         Some(FlushTask {
-            snapshot: self.unfinished.take_if(|_| has_room)?,
+            snapshot: *self.unfinished.take_if(|_| has_room)?,
             learning: Arc::clone(&self.learning),
             violations: mem::take(&mut self.violations),
             built: mem::take(&mut self.built),
