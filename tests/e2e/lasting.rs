@@ -33,7 +33,7 @@ fn an_application_is_protected_by_the_hints_and_works_after_rollouts() {
     wait("diff counts connections that the agent has not written yet", || {
         let diff = plugin("diff deployment-front-egress --timeout=2m").1;
         let rule = diff.lines().find(|line| line.contains("deployment/web ")).unwrap_or_default();
-        let shown = rule.split(' ').find_map(|word| word.strip_suffix('x')?.parse::<u64>().ok());
+        let shown = rule.split(' ').find_map(|word| word.parse::<u64>().ok());
         let proposal = shop.get("wnpp/deployment-front-egress");
         let stored = items(&proposal["status"]["rules"]).find(|rule| rule["peer"]["name"] == "web");
         shown > stored.and_then(|rule| rule["count"].as_u64())

@@ -33,7 +33,7 @@ fn a_deleted_pod_is_no_outside_server() {
     let run = environment.run(
         "violations -A --dir policies --input-file gone-pods.jsonl --cluster-state shop.yaml --cluster-state nodes.yaml",
     );
-    assert!(run.stdout.is_empty() && run.stderr.contains("8 DeletedPod"), "{run}");
+    assert!(run.stdout.is_empty() && run.stderr.contains("with a deleted pod (8)"), "{run}");
 }
 
 #[test]
