@@ -238,6 +238,7 @@ impl<'a> Phase<'a> {
         Self { agent, start: Instant::now(), usage: Usage::of(agent.id()), writes: agent.writes() }
     }
 
+    #[expect(clippy::print_stderr, reason = "shows the progress of a run that takes an hour")]
     fn end(self, name: &str) -> Measured {
         let Usage { memory, peak, processor } = Usage::of(self.agent.id());
         let seconds = self.start.elapsed().as_secs_f64();
@@ -245,7 +246,6 @@ impl<'a> Phase<'a> {
         let writes = grouped(self.agent.writes() - self.writes);
         let row =
             format!("{name} | {seconds:.0} | {memory:.0} | {peak:.0} | {cores:.3} | {writes}");
-        // The whole run takes most of an hour.
         eprintln!("agent {}: {row}", self.agent.id());
         Measured { row, cores, peak }
     }
