@@ -210,7 +210,7 @@ generate: ## Write all generated files: CRDs, RBAC rules, protocol bindings, com
 bench-tools: toolchain
 	$(CARGO) build --locked $(ALL) --bins --test cluster --test kernel --test e2e
 
-bench: bench-tools ## Measure beside the peers, and write docs/benchmarks.md, or only its SECTIONS; 40 to 60 minutes
+bench: bench-tools ## Measure beside the peers, and write docs/benchmarks.md, or only its SECTIONS; about two hours
 	$(BENCH) $(SECTIONS)
 
 bench-review: bench-tools ## Write the section on the review: 10,000 proposals and 1,000 flows a second; about five minutes
