@@ -8,7 +8,7 @@ use netenf_learn::Limits;
 const LIMIT_FILES: [&str; 2] =
     ["/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"];
 
-/// What an edge needs while it is flushed and its two rules wait to be written.
+/// What an edge needs at most: when its two rules are promoted. While it is learned, it needs less.
 const BYTES_PER_EDGE: usize = 2_200;
 
 /// So many edges are learned with any limit.

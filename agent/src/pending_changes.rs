@@ -58,7 +58,8 @@ pub(crate) enum Flush {
 /// All pending changes.
 #[derive(Debug, Default)]
 pub(crate) struct PendingChanges {
-    changes: HashMap<ObjectKey, PendingChange>,
+    /// Boxed, because half of the map's places may be empty.
+    changes: HashMap<ObjectKey, Box<PendingChange>>,
     /// The end of the last flush: everything observed until then is in `changes`, or written.
     flushed_until: Option<Timestamp>,
     /// Number of finished flushes.

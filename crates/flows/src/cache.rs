@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
+use std::hash::BuildHasher as _;
 use std::sync::Arc;
 
 use foldhash::fast::RandomState;
@@ -9,16 +10,20 @@ use foldhash::fast::RandomState;
 /// The most entries that a cache holds. A full cache is cleared.
 const MAX_ENTRIES: usize = 65_536;
 
-/// The most bytes that the keys of a cache hold.
+/// The most bytes from which the values of a cache were built.
 const MAX_BYTES: usize = 32 << 20;
 
 /// The longest key that is kept, in bytes. Longer ones hardly recur.
 const MAX_KEY: usize = 16 << 10;
 
 /// Values by the bytes that they were built from.
+///
+/// The bytes of an endpoint take more memory than its value, so only a hash of 128 bits is kept.
+/// Its seeds are random, because the bytes come from untrusted input.
 #[derive(Debug)]
 pub(crate) struct Cache<V> {
-    values: HashMap<Box<[u8]>, V, RandomState>,
+    values: HashMap<[u64; 2], V, RandomState>,
+    hashers: [foldhash::quality::RandomState; 2],
     bytes: usize,
 }
 
@@ -33,7 +38,7 @@ pub(crate) struct Interner {
 
 impl<V> Default for Cache<V> {
     fn default() -> Self {
-        Self { values: HashMap::default(), bytes: 0 }
+        Self { values: HashMap::default(), hashers: Default::default(), bytes: 0 }
     }
 }
 
@@ -51,24 +56,24 @@ impl<V: Clone> Cache<V> {
         key: &[u8],
         build: impl FnOnce() -> Result<V, E>,
     ) -> Result<V, E> {
-        if let Some(value) = self.values.get(key) {
+        let hash = self.hashers.each_ref().map(|hasher| hasher.hash_one(key));
+        if let Some(value) = self.values.get(&hash) {
             return Ok(value.clone());
         }
         let value = build()?;
-        self.insert(key, &value);
+        if key.len() <= MAX_KEY {
+            self.insert(hash, key.len(), &value);
+        }
         Ok(value)
     }
 
-    fn insert(&mut self, key: &[u8], value: &V) {
-        if key.len() > MAX_KEY {
-            return;
-        }
+    fn insert(&mut self, hash: [u64; 2], key_length: usize, value: &V) {
         if self.values.len() >= MAX_ENTRIES || self.bytes >= MAX_BYTES {
             self.values.clear();
             self.bytes = 0;
         }
-        self.bytes += key.len();
-        self.values.insert(key.into(), value.clone());
+        self.bytes += key_length;
+        self.values.insert(hash, value.clone());
     }
 }
 

@@ -12,11 +12,11 @@ use crate::identity::{DeletedWorkload, Identity};
 use crate::observation::{DenialKind, Direction, PolicyRef, ServiceRef};
 use crate::time::Timestamp;
 
+mod attempts;
 mod connection;
 
-pub(crate) use connection::{
-    AmbiguousKey, AmbiguousTotals, AttemptCounts, ConnectionTotals, CountContext,
-};
+pub(crate) use attempts::Attempts;
+pub(crate) use connection::{AmbiguousKey, AmbiguousTotals, ConnectionTotals, CountContext};
 
 /// A hash map with a random seed for each process, because keys come from untrusted input.
 pub(crate) type Map<K, V> = HashMap<K, V, RandomState>;

@@ -11,6 +11,18 @@ fn builds_a_value_once() {
 }
 
 #[test]
+fn tells_similar_keys_apart() {
+    let (mut cache, mut number) = (Cache::default(), 0);
+    for length in 0..300 {
+        for changed in 0..=length {
+            let key: Vec<u8> = (0..length).map(|position| u8::from(position == changed)).collect();
+            number += 1;
+            assert_eq!(cache.get_or_insert_with(&key, || number), number, "{key:?}");
+        }
+    }
+}
+
+#[test]
 fn does_not_cache_an_error() {
     let mut cache: Cache<u8> = Cache::default();
     assert_eq!(cache.try_get_or_insert_with(b"web", || Err("no")), Err("no"));

@@ -82,6 +82,10 @@ pub(crate) enum AttemptResult {
     Repeated,
     /// No answer and no other reports.
     Silent,
+    /// An answer was reported that may also belong to another port.
+    MaybeAnswered,
+    /// Silent so far, but the answer may not be reported yet.
+    Waiting,
 }
 
 /// When a SYN was repeated: the first two different seconds after the first SYN, up to

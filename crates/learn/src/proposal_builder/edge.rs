@@ -6,13 +6,14 @@ use std::sync::Arc;
 
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
+use crate::connection_table::AttemptResult::{Answered, MaybeAnswered, Repeated, Silent, Waiting};
 use crate::learner::Learner;
 use crate::observation::ServiceRef;
 use crate::proposal_builder::Sorted;
 use crate::proposal_builder::identity_group::IdentityGroups;
 use crate::totals::{
-    AmbiguousKey, AmbiguousTotals, AttemptCounts, ConnectionTotals, EdgeKey, EdgeTotals,
-    MAX_SET_SIZE, ObservationTotals, keep_smallest,
+    AmbiguousKey, AmbiguousTotals, Attempts, ConnectionTotals, EdgeKey, EdgeTotals, MAX_SET_SIZE,
+    ObservationTotals, keep_smallest,
 };
 
 mod answer;
@@ -47,7 +48,7 @@ pub(super) struct MergedEdge {
     pub(super) connections: u64,
     /// The number of connections that were reported with the address of a service.
     before_translation: u64,
-    attempts: AttemptCounts,
+    attempts: Attempts,
     /// Whether the server's node has denied all that the client's node reports.
     is_denied_at_server: bool,
     /// The range of its learned edges in [`MergedEdges::members`].
@@ -164,8 +165,7 @@ impl MergedEdges {
         edge: &MergedEdge,
         learner: &Learner<D>,
     ) -> EdgeState {
-        let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, .. } =
-            edge.attempts;
+        let has = |result| edge.attempts.has(result);
         // A node that reports answers would have reported the answer to an attempt that it saw.
         let would_report_answers = || {
             let mut members = self.members(edge, learner);
@@ -184,17 +184,17 @@ impl MergedEdges {
         let awaits_verdict = (learner.config.backend.peers == PeerKind::Identity
             && is_from_ztunnel())
             || learner.has_log_flows();
-        let lacks_answer = silent > 0 || (waiting > 0 && !awaits_verdict);
-        if edge.is_denied_at_server && answered == 0 {
+        let lacks_answer = has(Silent) || (has(Waiting) && !awaits_verdict);
+        if edge.is_denied_at_server && !has(Answered) {
             EdgeState::Refused
         } else if self.has_only_failed(edge, learner) {
             EdgeState::Unanswered
-        } else if answered > 0
+        } else if has(Answered)
             || edge.inferred.is_some()
             || (lacks_answer && !would_report_answers())
         {
             EdgeState::Working
-        } else if silent > 0 || repeated > 0 || maybe_answered > 0 {
+        } else if has(Silent) || has(Repeated) || has(MaybeAnswered) {
             EdgeState::Unanswered
         } else {
             EdgeState::Refused
@@ -207,7 +207,7 @@ impl MergedEdges {
         edge: &MergedEdge,
         learner: &Learner<D>,
     ) -> bool {
-        edge.attempts.answered == 0
+        !edge.attempts.has(Answered)
             && edge.inferred.is_none()
             && self.members(edge, learner).all(|totals| totals.has_only_failed == Some(true))
     }
@@ -327,18 +327,11 @@ impl MergedEdge {
             observations: 0,
             connections: 0,
             before_translation: 0,
-            attempts: AttemptCounts::default(),
+            attempts: Attempts::default(),
             is_denied_at_server: false,
             members: position..position,
             inferred: None,
         }
-    }
-
-    /// Whether at least one attempt was not refused.
-    fn may_work(&self) -> bool {
-        let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, .. } =
-            self.attempts;
-        answered > 0 || maybe_answered > 0 || repeated > 0 || silent > 0 || waiting > 0
     }
 
     /// The number of connections to which the learned edge `key` belongs.
@@ -347,26 +340,19 @@ impl MergedEdge {
     }
 
     /// Adds the next learned edge.
-    fn add(&mut self, totals: &EdgeTotals, attempts: AttemptCounts) {
+    fn add(&mut self, totals: &EdgeTotals, attempts: Attempts) {
         self.members.end += 1;
         self.extend_times(Some(totals.first), Some(totals.last));
         self.observations += totals.observations + attempts.ambiguous_packets;
         *self.connections_of(totals.key) += totals.connections;
-        let own = &mut self.attempts;
-        own.answered = own.answered.saturating_add(attempts.answered);
-        own.maybe_answered = own.maybe_answered.saturating_add(attempts.maybe_answered);
-        own.refused = own.refused.saturating_add(attempts.refused);
-        own.repeated = own.repeated.saturating_add(attempts.repeated);
-        own.silent = own.silent.saturating_add(attempts.silent);
-        own.waiting = own.waiting.saturating_add(attempts.waiting);
-        own.direct |= attempts.direct;
+        self.attempts.merge(attempts);
     }
 
     /// Adds packets of unknown direction. Their connections started before learning did.
     fn add_ambiguous(&mut self, totals: &AmbiguousTotals) {
         self.observations += totals.observations;
         self.connections += totals.connections;
-        self.attempts.answered = self.attempts.answered.saturating_add(1);
+        self.attempts.add(Answered);
         self.extend_times(totals.first, totals.last);
     }
 

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use foldhash::fast::RandomState;
 use netenf_policy::Protocol;
 
-use super::{EdgeTotals, MAX_SET_SIZE, Map, keep_smallest};
+use super::{Attempts, EdgeTotals, MAX_SET_SIZE, Map, keep_smallest};
 use crate::classify::SkipReason;
 use crate::connection_table::{AttemptResult, Connection, IcmpErrors};
 use crate::renumbering::Renumbering;
@@ -17,30 +17,13 @@ use crate::shared_vec::SharedVec;
 #[derive(Debug, Clone, Default)]
 pub(crate) struct ConnectionTotals {
     /// By edge. The list may end at the last edge with a connection.
-    pub(crate) attempts: Vec<AttemptCounts>,
+    pub(crate) attempts: Vec<Attempts>,
     pub(crate) ambiguous: Map<AmbiguousKey, AmbiguousTotals>,
     /// How many connections were counted for several edges at once.
     pub(crate) overlaps: Map<OverlappingEdges, u64>,
     /// Packets of unknown direction that were skipped later.
     pub(crate) skipped: BTreeMap<SkipReason, u64>,
     pub(crate) has_waiting_attempts: bool,
-}
-
-/// The results of an edge's attempts.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub(crate) struct AttemptCounts {
-    pub(crate) answered: u32,
-    /// Attempts for which an answer was reported that may also belong to another port.
-    pub(crate) maybe_answered: u32,
-    pub(crate) refused: u32,
-    pub(crate) repeated: u32,
-    pub(crate) silent: u32,
-    /// Attempts whose answer may not be reported yet.
-    pub(crate) waiting: u32,
-    /// Packets of unknown direction that belong to the edge.
-    pub(crate) ambiguous_packets: u64,
-    /// Whether any client connected without a service.
-    pub(crate) direct: bool,
 }
 
 /// Identifies a group of packets whose opener is unknown. The lower port is assumed to be the
@@ -97,7 +80,7 @@ impl ConnectionTotals {
     pub(crate) fn copy_for(&self, edges: usize) -> Self {
         let mut attempts = Vec::with_capacity(edges);
         attempts.extend_from_slice(&self.attempts);
-        attempts.resize(edges, AttemptCounts::default());
+        attempts.resize(edges, Attempts::default());
         let (ambiguous, overlaps) = (self.ambiguous.clone(), self.overlaps.clone());
         Self { attempts, ambiguous, overlaps, skipped: self.skipped.clone(), ..*self }
     }
@@ -127,24 +110,11 @@ impl ConnectionTotals {
         let rank = |edge: u32| context.edges[edge as usize].rank;
         for count in connection.edges() {
             let opener = usize::from(count.opener);
-            let pair = connection.attempt_pair(opener);
-            let maybe_answered = pair.is_some_and(|pair| context.answered_pairs.contains(&pair));
-            let result =
-                connection.attempt_result(opener, context.answer_timeout, context.icmp_errors);
+            let result = context.result_of(connection, opener);
             let attempts = self.attempts_of(count.edge);
-            let results = match result {
-                AttemptResult::Answered => &mut attempts.answered,
-                _ if maybe_answered => &mut attempts.maybe_answered,
-                AttemptResult::Refused => &mut attempts.refused,
-                AttemptResult::Repeated => &mut attempts.repeated,
-                AttemptResult::Silent if connection.opened(opener) > context.waiting_since => {
-                    &mut attempts.waiting
-                }
-                AttemptResult::Silent => &mut attempts.silent,
-            };
-            *results = results.saturating_add(1);
+            attempts.add(result);
             attempts.direct |= !connection.via_service;
-            self.has_waiting_attempts |= attempts.waiting > 0;
+            self.has_waiting_attempts |= result == AttemptResult::Waiting;
             // Of several edges the one with the lowest rank gets the ambiguous packets.
             if opened_edges[opener].is_none_or(|known| rank(count.edge) < rank(known)) {
                 opened_edges[opener] = Some(count.edge);
@@ -171,10 +141,10 @@ impl ConnectionTotals {
         *self.skipped.entry(skip).or_default() += packets;
     }
 
-    fn attempts_of(&mut self, edge: u32) -> &mut AttemptCounts {
+    fn attempts_of(&mut self, edge: u32) -> &mut Attempts {
         let index = edge as usize;
         if self.attempts.len() <= index {
-            self.attempts.resize(index + 1, AttemptCounts::default());
+            self.attempts.resize(index + 1, Attempts::default());
         }
         &mut self.attempts[index]
     }
@@ -215,6 +185,25 @@ impl ConnectionTotals {
         let known = |time: i64| Some(time).filter(|time| *time != 0);
         totals.first = [totals.first, known(first)].into_iter().flatten().min();
         totals.last = [totals.last, known(last)].into_iter().flatten().max();
+    }
+}
+
+// === impl CountContext ===
+
+impl CountContext<'_> {
+    /// The result of the attempt that the side `opener` made.
+    fn result_of(&self, connection: &Connection, opener: usize) -> AttemptResult {
+        let is_pair_answered = || {
+            connection.attempt_pair(opener).is_some_and(|pair| self.answered_pairs.contains(&pair))
+        };
+        match connection.attempt_result(opener, self.answer_timeout, self.icmp_errors) {
+            AttemptResult::Answered => AttemptResult::Answered,
+            _ if is_pair_answered() => AttemptResult::MaybeAnswered,
+            AttemptResult::Silent if connection.opened(opener) > self.waiting_since => {
+                AttemptResult::Waiting
+            }
+            result => result,
+        }
     }
 }
 

@@ -36,6 +36,7 @@ pub(super) fn parse(endpoint: &wire::Endpoint<'_>, names: &mut Interner) -> Cach
         labels.add(label.as_str(), names);
     }
     labels.kubernetes.sort_unstable();
+    labels.kubernetes.shrink_to_fit();
     if labels.domains.len() > 1 {
         labels.domains.clear();
     }

@@ -12,13 +12,14 @@ use foldhash::fast::RandomState;
 use super::hash;
 use super::identities::{Identities, Pair};
 use crate::cluster_lookup::ClusterLookup;
+use crate::connection_table::AttemptResult::Answered;
 use crate::learner::Learner;
-use crate::totals::{AttemptCounts, Map};
+use crate::totals::Map;
 
 /// What is compared with the next snapshot.
 #[derive(Default)]
 pub(super) struct TouchedTraffic {
-    /// By the learner's edge: see [`summarize`].
+    /// By the learner's edge: a summary of its attempts.
     attempts: Vec<u32>,
     /// A hash of the traffic that is neither an edge nor a denial.
     others: Map<Pair, u64>,
@@ -42,10 +43,10 @@ impl TouchedTraffic {
         }
         let attempts = &learner.connection_totals.attempts;
         self.attempts.resize(attempts.len(), 0);
-        for (id, (known, counts)) in self.attempts.iter_mut().zip(attempts).enumerate() {
+        for (id, (known, attempts)) in self.attempts.iter_mut().zip(attempts).enumerate() {
             let misses_answer =
-                counts.answered == 0 && learner.reports_answers_of(&learner.edges[id]);
-            let summary = (summarize(counts) << 1) | u32::from(misses_answer);
+                !attempts.has(Answered) && learner.reports_answers_of(&learner.edges[id]);
+            let summary = (attempts.summary() << 1) | u32::from(misses_answer);
             if mem::replace(known, summary) != summary {
                 pairs.insert(pair_of_edge(id));
             }
@@ -59,15 +60,6 @@ impl TouchedTraffic {
         pairs.extend(earlier.into_keys());
         pairs
     }
-}
-
-/// What matters of an edge's attempts: which results there were, and the number of other packets.
-fn summarize(counts: &AttemptCounts) -> u32 {
-    let AttemptCounts { answered, maybe_answered, repeated, silent, waiting, direct, .. } = *counts;
-    let [a, b, c, ..] = counts.ambiguous_packets.to_le_bytes();
-    let results = [answered, maybe_answered, repeated, silent, waiting, direct.into()];
-    let packets = u32::from_le_bytes([a, b, c, 0]);
-    results.into_iter().fold(packets, |summary, count| (summary << 1) | count.min(1))
 }
 
 fn hash_others<D>(learner: &Learner<D>, identities: &Identities) -> Map<Pair, u64> {

@@ -8,6 +8,7 @@ use netenf_policy::Protocol;
 
 use super::{MergedEdge, is_declared};
 use crate::cluster_lookup::ClusterLookup;
+use crate::connection_table::AttemptResult::MaybeAnswered;
 use crate::learner::Learner;
 use crate::totals::EdgeKey;
 
@@ -24,12 +25,11 @@ pub(super) fn assign<D: ClusterLookup>(learner: &Learner<D>, edges: &mut [(EdgeK
     for edges in edges.chunk_by_mut(have_same_endpoints) {
         let tried_ports = [Protocol::Tcp, Protocol::Udp, Protocol::Sctp].map(|protocol| {
             let own = edges.iter().filter(|(key, _)| key.protocol == protocol);
-            own.filter(|(_, edge)| edge.attempts.maybe_answered > 0).count()
+            own.filter(|(_, edge)| edge.attempts.has(MaybeAnswered)).count()
         });
-        for (key, edge) in edges.iter_mut().filter(|(_, edge)| edge.attempts.maybe_answered > 0) {
+        for (key, edge) in edges.iter_mut().filter(|(_, edge)| edge.attempts.has(MaybeAnswered)) {
             if tried_ports[key.protocol as usize] < SCANNED_PORTS || is_declared(learner, key) {
-                let answers = std::mem::take(&mut edge.attempts.maybe_answered);
-                edge.attempts.answered = edge.attempts.answered.saturating_add(answers);
+                edge.attempts.confirm_answers();
             }
         }
     }

@@ -4,14 +4,15 @@
 //! Such packets are grouped by an assumed client and server. The direction is certain for a known
 //! edge or a declared port, and likely for a port that is used with many client ports.
 
-use super::{EdgeMap, MergedEdge, is_declared};
+use super::{EdgeMap, is_declared};
 use crate::classify::FIRST_CLIENT_PORT;
 use crate::cluster_lookup::ClusterLookup;
 use crate::learner::Learner;
 use crate::proposal_builder::Sorted;
 use crate::totals::{AmbiguousKey, AmbiguousTotals, EdgeKey, MAX_SET_SIZE, Map, keep_smallest};
 
-const DECLARED_PORT_NOTE: &str = "no action needed: its start was not recorded, so the side that declares the port is the server";
+const DECLARED_PORT_NOTE: &str =
+    "its start was not recorded, so the side that declares the port is taken as the server";
 
 /// Groups of packets whose direction is unknown.
 type Ambiguous = Sorted<AmbiguousKey, AmbiguousTotals>;
@@ -33,7 +34,8 @@ pub(super) fn infer<D: ClusterLookup>(
 fn add_to_known_edges(ambiguous: &mut Ambiguous, edges: &mut EdgeMap) {
     ambiguous.retain(|key, totals| {
         let mut candidates = [Some(key.edge()), key.reversed(totals)].into_iter().flatten();
-        let known = candidates.find(|edge| edges.get(edge).is_some_and(MergedEdge::may_work));
+        let known =
+            candidates.find(|key| edges.get(key).is_some_and(|edge| edge.attempts.may_work()));
         let Some(edge) = known.and_then(|edge| edges.get_mut(&edge)) else { return true };
         edge.add_ambiguous(totals);
         false

@@ -10,6 +10,7 @@ use netenf_policy::Protocol;
 
 use super::MergedEdge;
 use crate::cluster_lookup::ClusterLookup;
+use crate::connection_table::AttemptResult::Answered;
 use crate::learner::Learner;
 use crate::observation::Direction;
 use crate::proposal_builder::identity_group::IdentityGroups;
@@ -51,7 +52,7 @@ pub(super) fn mark<D: ClusterLookup>(
     }
     let delay =
         if learner.has_log_flows() { learner.config.pairing_window } else { GOLDMANE_WINDOW };
-    for (key, edge) in edges.iter_mut().filter(|(_, edge)| edge.attempts.answered == 0) {
+    for (key, edge) in edges.iter_mut().filter(|(_, edge)| !edge.attempts.has(Answered)) {
         let found = denied.get(&(key.source, key.destination, Some(key.port), Some(key.protocol)));
         edge.is_denied_at_server = found.is_some_and(|denied| {
             denied.connections >= edge.connections
