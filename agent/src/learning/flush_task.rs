@@ -31,12 +31,21 @@ pub(super) struct FlushTask {
     /// Receipts of the reports that are in the snapshot.
     pub(super) receipts: Vec<Receipt>,
     pub(super) flush: Flush,
-    /// Whether the counts that wait are saved.
-    pub(super) saves_counts: bool,
-    /// Whether the source has no more records. No proposal is then left for a later flush.
-    pub(super) has_ended: bool,
-    /// Whether it only builds more proposals from the snapshot of the last flush.
-    pub(super) is_continuation: bool,
+    pub(super) work: Work,
+}
+
+/// What a task has to do.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Work {
+    /// Find all changes in a new snapshot.
+    Flush {
+        /// Whether the counts that wait are saved.
+        saves_counts: bool,
+        /// Whether the source has no more records. No proposal is then left for a later flush.
+        has_ended: bool,
+    },
+    /// Only build more proposals from the snapshot of the last flush.
+    Backlog,
 }
 
 /// What the next flush needs of a finished one.
@@ -58,13 +67,14 @@ impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
     pub(super) fn run(mut self) -> FinishedFlush {
-        let counts = if self.is_continuation {
-            self.add_proposals(|_| false);
-            let keys = self.learning.cache.lock().pending.take_keys_to_queue();
-            self.learning.enqueue(keys);
-            None
-        } else {
-            self.flush()
+        let counts = match self.work {
+            Work::Flush { saves_counts, has_ended } => self.flush(saves_counts, has_ended),
+            Work::Backlog => {
+                self.add_proposals(|_| false);
+                let keys = self.learning.cache.lock().pending.take_keys_to_queue();
+                self.learning.enqueue(keys);
+                None
+            }
         };
         let Self { learning, snapshot, violations, built, receipts, .. } = self;
         let has_waiting_attempts = snapshot.has_waiting_attempts();
@@ -74,12 +84,11 @@ impl FlushTask {
     }
 
     /// Returns the counts that no object holds, if they are saved.
-    fn flush(&mut self) -> Option<SavedCounts> {
+    fn flush(&mut self, saves_counts: bool, has_ended: bool) -> Option<SavedCounts> {
         let (started, until) = (Instant::now(), self.snapshot.last_observed());
         let result = self.add_changes();
         let proposals = result.proposal_count;
-        let (found, has_ended) =
-            (evaluate(&self.learning, &mut self.violations, result), self.has_ended);
+        let found = evaluate(&self.learning, &mut self.violations, result);
         self.add_proposals(|key| has_ended || found.contains_key(key));
         let learning = &self.learning;
         report_drops(learning, &std::mem::take(&mut self.violations.new_drops));
@@ -96,7 +105,7 @@ impl FlushTask {
             }
         }
         cache.pending.finish_flush(until);
-        let waiting = self.saves_counts.then(|| cache.waiting_counts());
+        let waiting = saves_counts.then(|| cache.waiting_counts());
         drop(cache);
         learning.enqueue(changed);
         let funnel = self.violations.reclassify(self.built.funnel(&self.snapshot));

@@ -14,7 +14,7 @@ use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
 use super::expiry::{Duty, Expiry};
-use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, evaluate, key_of, lists};
+use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, Work, evaluate, key_of, lists};
 use super::missing_agents::{MissingAgents, nodes_without_report};
 use super::overlap::Overlap;
 use super::restarts::Restarts;
@@ -315,9 +315,11 @@ impl Term {
             && self.learning.count_store.is_some()
             && self.counts_collected.elapsed() >= self.learning.status_interval;
         if has_news || saves_counts {
-            let task =
-                self.flush_task(flush, saves_counts, expects_answers.then_some(ANSWER_DELAY));
-            return Some(FlushTask { has_ended, ..task });
+            if saves_counts {
+                (self.counts_collected, self.has_new_counts) = (Instant::now(), false);
+            }
+            let snapshot = self.snapshot(expects_answers.then_some(ANSWER_DELAY));
+            return Some(self.task(snapshot, flush, Work::Flush { saves_counts, has_ended }));
         }
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
@@ -335,17 +337,8 @@ impl Term {
     /// next leader can tell only a few of these apart.
     pub(super) fn continue_flush(&mut self, flush: Flush) -> Option<FlushTask> {
         let has_room = self.learning.cache.lock().pending.has_room_for_backlog();
-        Some(FlushTask {
-            snapshot: *self.unfinished.take_if(|_| has_room)?,
-            learning: Arc::clone(&self.learning),
-            violations: mem::take(&mut self.violations),
-            built: mem::take(&mut self.built),
-            receipts: Vec::new(),
-            flush,
-            saves_counts: false,
-            has_ended: false,
-            is_continuation: true,
-        })
+        let snapshot = self.unfinished.take_if(|_| has_room)?;
+        Some(self.task(*snapshot, flush, Work::Backlog))
     }
 
     /// Frees the memory of old connections. A recording keeps them: its lines may be in any order.
@@ -416,7 +409,9 @@ impl Term {
         }
         self.fit_to_memory();
         self.built.refresh_all();
-        let finished = self.flush_task(Flush::Final, false, None).run();
+        let (snapshot, work) =
+            (self.snapshot(None), Work::Flush { saves_counts: false, has_ended: false });
+        let finished = self.task(snapshot, Flush::Final, work).run();
         self.finish_flush(finished);
         let keys = self.learning.cache.lock().pending.release_all();
         self.learning.enqueue(keys);
@@ -424,29 +419,34 @@ impl Term {
     }
 
     /// Takes a snapshot, for which learning pauses.
-    fn flush_task(
-        &mut self,
-        flush: Flush,
-        saves_counts: bool,
-        answer_delay: Option<Duration>,
-    ) -> FlushTask {
-        if saves_counts {
-            (self.counts_collected, self.has_new_counts) = (Instant::now(), false);
-        }
+    fn snapshot(&mut self, answer_delay: Option<Duration>) -> Snapshot<Arc<RwLock<Index>>> {
         let started = Instant::now();
         self.learner.resolve_unknown_pods();
         let snapshot = self.learner.snapshot(answer_delay);
         self.learning.metrics.observe_pause(started.elapsed());
+        snapshot
+    }
+
+    /// Hands what a flush needs to a task.
+    fn task(
+        &mut self,
+        snapshot: Snapshot<Arc<RwLock<Index>>>,
+        flush: Flush,
+        work: Work,
+    ) -> FlushTask {
+        let receipts = match work {
+            Work::Flush { .. } => mem::take(&mut self.received),
+            // These reports arrived after the snapshot.
+            Work::Backlog => Vec::new(),
+        };
         FlushTask {
             learning: Arc::clone(&self.learning),
             snapshot,
             violations: mem::take(&mut self.violations),
             built: mem::take(&mut self.built),
-            receipts: mem::take(&mut self.received),
+            receipts,
             flush,
-            saves_counts,
-            has_ended: false,
-            is_continuation: false,
+            work,
         }
     }
 

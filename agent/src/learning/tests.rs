@@ -196,7 +196,7 @@ impl Term {
     /// Flushes without learning in between.
     fn flush(&mut self, has_ended: bool, flush: Flush) {
         if let Some(mut task) = self.start_flush(has_ended, flush) {
-            task.saves_counts = true;
+            task.work = super::flush_task::Work::Flush { saves_counts: true, has_ended };
             self.finish_flush(task.run());
         }
     }

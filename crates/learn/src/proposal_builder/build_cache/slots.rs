@@ -5,9 +5,6 @@ use std::mem;
 use crate::observation::Direction;
 use crate::proposal_builder::assignment::{Row, Subject};
 
-/// For how many traffic entries one update repeats proposals because objects have changed.
-const REFRESHED_ENTRIES: usize = 2_500;
-
 /// One slot for each identity and direction.
 #[derive(Default)]
 pub(super) struct Slots(Vec<IdentitySlots>);
@@ -85,25 +82,19 @@ impl Slots {
         }
     }
 
-    /// Chooses some of the identities that were assigned with older objects, the oldest first.
-    pub(super) fn choose_oldest(&self, revision: u64, is_chosen: &mut [bool]) {
+    /// Chooses some of the identities that were assigned with older objects, the oldest first,
+    /// until they have `max_entries` traffic entries.
+    pub(super) fn choose_oldest(&self, revision: u64, max_entries: usize, is_chosen: &mut [bool]) {
         let mut older: Vec<_> =
             self.0.iter().zip(is_chosen).filter(|(slots, _)| slots.revision != revision).collect();
         older.sort_by_key(|(slots, _)| slots.revision);
         let mut entries = 0;
         for (slots, is_chosen) in older {
-            if entries >= REFRESHED_ENTRIES {
+            if entries >= max_entries {
                 return;
             }
             entries += slots.egress.entries + slots.ingress.entries;
             *is_chosen = true;
-        }
-    }
-
-    /// Chooses all of them.
-    pub(super) fn choose_older(&self, revision: u64, is_chosen: &mut [bool]) {
-        for (slots, is_chosen) in self.0.iter().zip(is_chosen) {
-            *is_chosen |= slots.revision != revision;
         }
     }
 

@@ -19,6 +19,9 @@ use crate::proposal_builder::assignment::{
 use crate::proposal_builder::edge::MergedEdges;
 use crate::proposal_builder::{denial, edge};
 
+/// For how many traffic entries one update repeats proposals because objects have changed.
+const REFRESHED_ENTRIES: usize = 2_500;
+
 /// The traffic that an update merges again.
 struct Scope {
     /// All traffic of these identities.
@@ -120,10 +123,9 @@ impl BuildCache {
         let is_all = mem::replace(&mut self.common, common) != common || has_missed;
         if is_all {
             scope.identities.fill(true);
-        } else if self.refreshes_all {
-            self.slots.choose_older(self.revision, &mut scope.identities);
         } else {
-            self.slots.choose_oldest(self.revision, &mut scope.identities);
+            let max_entries = if self.refreshes_all { usize::MAX } else { REFRESHED_ENTRIES };
+            self.slots.choose_oldest(self.revision, max_entries, &mut scope.identities);
         }
         self.identities.extend_to_same_keys(&mut scope.identities);
         let mut merged = scope.merge(learner, &self.identities);
