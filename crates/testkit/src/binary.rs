@@ -13,9 +13,9 @@ use crate::command::run;
 pub const SHORT_LIVED_GO_PROGRAM: [(&str, &str); 2] = [("GOGC", "off"), ("GOMAXPROCS", "1")];
 
 /// The settings of the Go runtime in this process's environment, for servers. `tests/run.sh` sets
-/// them; benchmarks do not.
+/// some of them.
 pub(crate) fn go_settings() -> impl Iterator<Item = (String, String)> {
-    std::env::vars().filter(|(name, _)| name == "GOGC" || name == "GOMAXPROCS")
+    std::env::vars().filter(|(name, _)| ["GOGC", "GOMAXPROCS", "GOMEMLIMIT"].contains(&&**name))
 }
 
 /// The path of the test peer `NAME`, which is installed or built on its first use.

@@ -187,7 +187,9 @@ impl ControlPlane {
     /// If the service account does not exist.
     pub fn service_account(&self, namespace: &str, name: &str) -> anyhow::Result<Client> {
         let path = format!("/api/v1/namespaces/{namespace}/serviceaccounts/{name}/token");
-        let answer = self.admin.request("POST", &path, &json!({"spec": {}}))?;
+        // Nothing renews the token, and a benchmark takes longer than the default of an hour.
+        let request = json!({"spec": {"expirationSeconds": 86_400}});
+        let answer = self.admin.request("POST", &path, &request)?;
         let token = answer["status"]["token"].as_str().context("the answer has no token")?;
         self.base.client_with(Credential::Token(token.to_owned()))
     }

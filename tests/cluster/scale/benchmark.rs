@@ -25,7 +25,7 @@ use crate::agent::Agent;
 const IDLE: Duration = Duration::from_secs(10);
 
 /// The time limit for writing all objects.
-const WRITING: Duration = Duration::from_mins(30);
+const WRITING: Duration = Duration::from_mins(45);
 
 /// Flows a second on an ordinary day.
 const KNOWN_RATE: u64 = 1_000;
@@ -165,6 +165,7 @@ async fn wait_until_written(agent: &Agent, flows: u64) {
         if is_done && earlier == writes {
             return;
         }
+        assert_eq!(count(agent, "netenf_leader"), 1, "the agent has lost its Lease");
         assert!(start.elapsed() < WRITING, "flows were lost, or not everything is written");
         // Each question costs the agent CPU time, so they are rare.
         sleep(Duration::from_secs(2)).await;
@@ -238,7 +239,7 @@ impl<'a> Phase<'a> {
         Self { agent, start: Instant::now(), usage: Usage::of(agent.id()), writes: agent.writes() }
     }
 
-    #[expect(clippy::print_stderr, reason = "shows the progress of a run that takes an hour")]
+    #[expect(clippy::print_stderr, reason = "shows the progress of a run that takes over an hour")]
     fn end(self, name: &str) -> Measured {
         let Usage { memory, peak, processor } = Usage::of(self.agent.id());
         let seconds = self.start.elapsed().as_secs_f64();
