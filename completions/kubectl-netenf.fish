@@ -95,7 +95,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "refer
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "man" -d 'Write the manual pages'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "__complete" -d 'Print completion candidates for the last word'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "help" -d 'Print this message or the help of the given subcommand(s)'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s f -l filename -d 'File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -181,7 +181,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s f -l filename -d 'File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand map" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -360,7 +360,7 @@ false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l from-cluster -d 'Read Hubble Relay or Goldmane, also with --dir or if an agent runs'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l from-cluster -d 'Read flows from Hubble Relay or Goldmane, not from the agent; also works with --dir'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s w -l watch -d 'Follow the cluster until Ctrl-C, then print the summary'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l fresh -d 'Start over: discard the stored counts, and the evidence of proposals that are learned again'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -1037,7 +1037,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'How long namespace/NAME waits for the denials that are still on their way' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time that namespace/NAME waits for late reports of blocked connections, instead of a minute' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1555,7 +1555,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand rollback" 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from -d 'Source of the connection' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l to -d 'Destination, with the port of the pod or Service: ENDPOINT:PORT[/PROTOCOL], IPv6 addresses in brackets' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l expect -d 'File with the connections that must be allowed and denied; - is standard input' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s f -l filename -d 'File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1624,7 +1624,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s f -l filename -d 'File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand explain" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1842,7 +1842,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand status" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l image -d 'Image of the agent, needed unless the plugin is from a release; the tag defaults to the plugin\'s version' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l provider -d 'Source of the flows; a new installation takes the first that the cluster has' -r -f -a "auto\t''
 cilium\t''
 calico\t''

@@ -66,8 +66,8 @@ never\:"Never"))' \
         case $line[1] in
             (audit)
 _arguments "${_arguments_options[@]}" : \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-f+[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -143,8 +143,8 @@ never\:"Never"))' \
 ;;
 (map)
 _arguments "${_arguments_options[@]}" : \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-f+[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -301,7 +301,7 @@ never\:"Never"))' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
-'(--input-file)--from-cluster[Read Hubble Relay or Goldmane, also with --dir or if an agent runs]' \
+'(--input-file)--from-cluster[Read flows from Hubble Relay or Goldmane, not from the agent; also works with --dir]' \
 '(--input-file)-w[Follow the cluster until Ctrl-C, then print the summary]' \
 '(--input-file)--watch[Follow the cluster until Ctrl-C, then print the summary]' \
 '--fresh[Start over\: discard the stored counts, and the evidence of proposals that are learned again]' \
@@ -963,7 +963,7 @@ _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'--wait=[How long namespace/NAME waits for the denials that are still on their way]:TIME:_default' \
+'--wait=[Time that namespace/NAME waits for late reports of blocked connections, instead of a minute]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1476,8 +1476,8 @@ _arguments "${_arguments_options[@]}" : \
 '--from=[Source of the connection]:ENDPOINT:_default' \
 '--to=[Destination, with the port of the pod or Service\: ENDPOINT\:PORT\[/PROTOCOL\], IPv6 addresses in brackets]:ENDPOINT:PORT:_default' \
 '(--from --to --all)--expect=[File with the connections that must be allowed and denied; - is standard input]:FILE:_files' \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-f+[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1540,8 +1540,8 @@ never\:"Never"))' \
 ;;
 (explain)
 _arguments "${_arguments_options[@]}" : \
-'*-f+[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
-'*--filename=[File or folder with policies and objects that replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*-f+[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[File or folder with policies and objects to evaluate; they replace those of the same name in --cluster-state; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1751,7 +1751,7 @@ never\:"Never"))' \
 ;;
 (install)
 _arguments "${_arguments_options[@]}" : \
-'--image=[Image of the agent, which the plugin of a release knows; its tag is the version of this plugin by default]:REPOSITORY[:TAG][@DIGEST]:_default' \
+'--image=[Image of the agent, needed unless the plugin is from a release; the tag defaults to the plugin'\''s version]:REPOSITORY[:TAG][@DIGEST]:_default' \
 '--provider=[Source of the flows; a new installation takes the first that the cluster has]:NAME:(auto cilium calico istio node logs)' \
 '*--values=[File with values of the chart (repeatable)]:FILE:_files' \
 '*--set=[Value of the chart, as for helm (repeatable)]:KEY=VALUE:_default' \

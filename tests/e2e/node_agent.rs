@@ -58,7 +58,7 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     await_equal(|| shop.proposals(), &expected("provider"));
     shop.promote(POLICY);
     Background::start(Cluster::shared().admin().plugin("violations"))
-        .ends(0, &["do not see what protect mode blocks"]);
+        .ends(0, &["do not see what protect mode blocks", "allow --from CLIENT"]);
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));
     wait("the next leader has the violation", || {

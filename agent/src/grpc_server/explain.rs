@@ -181,7 +181,7 @@ fn explanation(
     (notes, policies): (&[String], &[MonitoredPolicy]),
 ) -> v1::Explanation {
     let mut text = decision.reason.to_string();
-    if let Some(nearest) = &decision.nearest_rule {
+    if let Some(nearest) = decision.nearest_rule.as_ref().filter(|rule| rule.is_close()) {
         text.push_str(&format!("; nearest: {nearest}"));
     }
     for note in notes {

@@ -25,7 +25,7 @@ See what is open:
 Protect a namespace:
   kubectl netenf install --image IMAGE             # the agent starts to learn
   kubectl netenf promote namespace/shop            # monitors, blocks nothing
-  kubectl netenf promote namespace/shop --protect  # blocks, as a trial
+  kubectl netenf promote namespace/shop --protect  # a day later: starts a trial
   kubectl netenf confirm namespace/shop            # keeps the policies
 
 Fix a blocked connection:

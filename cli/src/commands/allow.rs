@@ -127,7 +127,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     session.await_agent(global, session.execute(global, plan)?)
 }
 
-/// Says what was opened, which an ID does not; `None` if no rule is new.
+/// Says what the new rules allow, which an ID does not; `None` if no rule is new.
 fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
     let (old, new) = (rules_with_evidence(before), rules_with_evidence(after));
     let key = after.key();
@@ -144,7 +144,7 @@ fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
     if added.is_empty() {
         return None;
     }
-    Some(format!("opened in {}/{}: {}", key.namespace, key.name, list_some(added, 3)))
+    Some(format!("new rules in {}/{}: {}", key.namespace, key.name, list_some(added, 3)))
 }
 
 impl Args {

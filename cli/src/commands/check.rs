@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Query, QueryAnswer, Verdict};
-use netenf_policy::{Explanation, Mismatch, NearestRule, Protocol};
+use netenf_policy::{Explanation, Protocol};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -169,11 +169,7 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
             "\n  {direction:<7}  {verdict:<width$}  {}",
             escaped(&decision.reason.to_string())
         ));
-        // A rule for another peer and another port is not near.
-        let is_near = |rule: &&NearestRule| {
-            rule.mismatches.len() == 1 || !rule.mismatches.contains(&Mismatch::Peer)
-        };
-        if let Some(nearest) = decision.nearest_rule.as_ref().filter(is_near) {
+        if let Some(nearest) = decision.nearest_rule.as_ref().filter(|rule| rule.is_close()) {
             let nearest = format!("nearest: {nearest}");
             text.push_str(&format!("\n             {:width$}{}", "", escaped(&nearest)));
         }

@@ -12,6 +12,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::wiring::StateArgs;
+use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::connections::Undecided;
 use crate::wiring::namespace_report::print_checks;
 use crate::wiring::namespace_selection::NamespaceSelection;
@@ -49,7 +50,7 @@ pub(crate) struct Args {
     /// Confirm all policies of the namespace that have a time limit
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// How long namespace/NAME waits for the denials that are still on their way
+    /// Time that namespace/NAME waits for late reports of blocked connections, instead of a minute
     #[arg(long, value_name = "TIME", default_value = "1m", value_parser = clock::parse_seconds)]
     wait: i64,
     #[command(flatten)]
@@ -79,6 +80,10 @@ fn confirm_namespace(
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
     let wait = time_to_wait(global, &session, namespace, args.wait);
     let is_written = !plan.operations.is_empty() && args.dry_run.mode.is_none();
+    if is_written && warn_unseen_denials(global) {
+        // No report of a blocked connection can arrive, so there is nothing to wait for.
+        return session.execute_for_namespace(namespace, plan);
+    }
     if is_written && wait <= 0 && args.wait > 0 {
         let text = "the trial ends too soon to wait for late flows";
         let command = Subcommand::Violations.with(["--watch"]).in_namespace(namespace);

@@ -4,7 +4,7 @@ use clap::ValueEnum;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use netenf_api::{Mode, Provenance, RuleEvidence};
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{State, end_of_trial, has_time_limit};
+use netenf_proposals::lifecycle::{State, end_of_trial, has_time_limit, rules_with_evidence};
 use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_store::{Resource, Stored};
 use serde::Serialize;
@@ -235,10 +235,13 @@ fn row(object: &Resource) -> Vec<String> {
         };
         if State::of(object) == State::Learning { rules.iter().filter(recent).count() } else { 0 }
     });
+    // A policy that a person has written has rules before it has evidence for them.
+    let rule_count =
+        if object.evidence().is_empty() { rules_with_evidence(object).len() } else { rules.len() };
     vec![
         object.key().name,
         State::of(object).as_str().to_owned(),
-        rules.len().to_string(),
+        rule_count.to_string(),
         uncovered(object),
         if new > 0 { format!("+{new}") } else { "0".to_owned() },
         clock::age(seen),

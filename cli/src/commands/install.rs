@@ -57,8 +57,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
   # Upgrade to the version of this plugin, and add a replica
   kubectl netenf install --set controller.replicas=2")]
 pub(crate) struct Args {
-    /// Image of the agent, which the plugin of a release knows; its tag is the version of this
-    /// plugin by default
+    /// Image of the agent, needed unless the plugin is from a release; the tag defaults to the
+    /// plugin's version
     #[arg(long, value_name = "REPOSITORY[:TAG][@DIGEST]")]
     image: Option<String>,
     /// Source of the flows; a new installation takes the first that the cluster has

@@ -63,7 +63,7 @@ pub(crate) struct Args {
     /// Workloads to learn, as KIND/NAME; all workloads by default
     #[arg(value_name = "WORKLOAD")]
     workloads: Vec<String>,
-    /// Read Hubble Relay or Goldmane, also with --dir or if an agent runs
+    /// Read flows from Hubble Relay or Goldmane, not from the agent; also works with --dir
     #[arg(long, conflicts_with = "files")]
     from_cluster: bool,
     /// Follow the cluster until Ctrl-C, then print the summary
@@ -452,7 +452,7 @@ fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
 fn report_totals(totals: LearnTotals, whereabouts: Option<&str>) {
     let mut parts = vec![output::pluralize(totals.proposals, "proposal")];
     parts.extend((totals.policies > 0).then(|| policies(totals.policies)));
-    parts.push(output::pluralize(totals.uncovered, "undecided rule"));
+    parts.push(output::pluralize(totals.uncovered, "uncovered connection"));
     let whereabouts = whereabouts.filter(|_| totals.uncovered == 0);
     let remark = whereabouts.map(|place| format!("; the uncovered flows {place}"));
     report(&(parts.join(", ") + &remark.unwrap_or_default()));

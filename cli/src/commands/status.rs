@@ -173,7 +173,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
     }
     lines.push(format!("received    {}", funnel.received));
     lines.push(format!("learned     {}", funnel.learned));
-    lines.push(format!("uncovered   {}", funnel.uncovered));
+    lines.push(format!("uncovered   {} (seen, but without a rule)", funnel.uncovered));
     lines.push(format!("violations  {}", funnel.violations));
     lines.push(format!("errors      {}", funnel.errors));
     lines.push(format!(
@@ -206,7 +206,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
 fn exceeded_limits(state: &LearnedState) -> Option<String> {
     let Dropped { edges, unassigned, nodes, denials } = state.dropped;
     let parts = [
-        ("connections", edges),
+        ("edges", edges),
         ("without a proposal", unassigned),
         ("nodes", nodes),
         ("denials by others", denials),

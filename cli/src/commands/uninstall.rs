@@ -15,7 +15,8 @@ use crate::wiring::helm::{Helm, Release};
 /// Remove the agent from the cluster
 ///
 /// It runs helm. Proposals, policies and their definitions stay, and policies in protect mode keep
-/// denying connections. To end that, demote them first.
+/// denying connections. To end that, demote them first. But if the node agents enforce the policies
+/// (install --enforce), nothing is denied any more.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Remove the agent, after a question
@@ -52,6 +53,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         helm.run("uninstall the release", &["uninstall", &name, "--namespace", &namespace])?;
     }
     print(&escaped(&format!("release/{name} uninstalled{}\n", args.dry_run.suffix())))?;
+    report("note: proposals, policies, their definitions and the agent's namespace stay");
     Ok(Exit::Done)
 }
 
@@ -73,11 +75,11 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
     if !protecting.is_empty() {
         report_advice(advice![
             format!(
-                "warning: policies that keep denying connections: {}; to end that, run ",
+                "warning: policies that keep denying connections: {}; only the agent can end that, so run ",
                 protecting.len()
             ),
             Subcommand::Demote.with(["--all"]).in_all_namespaces(),
-            " first"
+            " before you uninstall it"
         ]);
     }
     Ok(())

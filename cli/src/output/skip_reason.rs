@@ -22,9 +22,9 @@ const WORDS: [(&str, &str); 23] = [
     ("TransientIdentity", "denied while a pod started"),
     ("DeletedPod", "with a deleted pod"),
     ("ClusterDns", "to the cluster's DNS"),
-    ("NotSubject", "of kinds that get no proposals"),
+    ("NotSubject", "of kinds that get no proposals, such as Jobs"),
     ("OutOfScope", "of workloads that are not selected"),
-    ("Limit", "over the limit of connections"),
+    ("Limit", "over the limit of edges"),
 ];
 
 /// Each reason with its number of flows, the most frequent first: `replies (130)`.

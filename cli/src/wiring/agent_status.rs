@@ -9,6 +9,7 @@ use netenf_client::{ClientError, Connection, Leader};
 use netenf_objects::Plugin;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
 use netenf_proto::netenf::v1;
 use netenf_workflow::Level;
 use serde::Serialize;
@@ -68,19 +69,23 @@ pub(crate) struct Outcomes {
     skipped: BTreeMap<String, u64>,
 }
 
-/// Warns if the source of flows cannot show what protect mode blocks. No violations would otherwise
-/// look like no harm.
-pub(crate) fn warn_unseen_denials(global: &GlobalArgs) {
+/// Warns if the source of flows cannot show what protect mode blocks, and returns whether it did. No
+/// violations would otherwise look like no harm.
+pub(crate) fn warn_unseen_denials(global: &GlobalArgs) -> bool {
     let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
     let nodes_enforce = || {
         let status = live_flows::agent(global).ok().and_then(|agent| agent.status().ok());
         status.is_some_and(|status| status.enforcer == Plugin::NODE_AGENT.title)
     };
-    if source.is_some_and(|source| source.provider == "node") && !nodes_enforce() {
-        global.reporter.send([Level::Warning.message(
-            "node agents do not see what protect mode blocks; only monitor mode reports violations",
-        )]);
+    let is_blind = source.is_some_and(|source| source.provider == "node") && !nodes_enforce();
+    if is_blind {
+        let text = "blocked connections cannot be listed on this cluster: node agents do not see what protect mode blocks";
+        global.reporter.send([Level::Warning.message(text).with_hint(advice![
+            "test your application; to open a connection, run ",
+            Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"])
+        ])]);
     }
+    is_blind
 }
 
 // === impl AgentStatus ===
@@ -160,7 +165,10 @@ impl Flows {
     fn lines(&self) -> Vec<String> {
         let mut lines = vec![
             format!("source      {}", self.source),
-            format!("received    {} (in all namespaces, since this agent leads)", self.received),
+            format!(
+                "received    {} (in all namespaces, since this agent became the leader)",
+                self.received
+            ),
         ];
         lines.extend(self.outcomes.iter().flat_map(Outcomes::lines));
         lines.push(format!("errors      {}", self.errors));
@@ -274,7 +282,7 @@ impl Outcomes {
     fn lines(&self) -> Vec<String> {
         let mut lines = vec![
             format!("learned     {}", self.learned),
-            format!("uncovered   {}", self.uncovered),
+            format!("uncovered   {} (seen, but without a rule)", self.uncovered),
             format!("violations  {}", self.violations),
             format!("skipped     {}", self.skipped.values().copied().fold(0, u64::saturating_add)),
         ];

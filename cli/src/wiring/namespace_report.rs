@@ -10,8 +10,11 @@ use crate::output::{self, escaped_line, list_some, print};
 /// The most policies and details that one check names.
 const MAX_NAMED: usize = 3;
 
-const HEADINGS: [&str; 3] =
-    ["Not watched", "Other checks that fail", "Warnings, which stop nothing"];
+const HEADINGS: [&str; 3] = [
+    "Not watched long enough, or not completely",
+    "Other checks that fail",
+    "Warnings, which stop nothing",
+];
 
 /// The checks of several policies with the same name and result.
 struct Group<'a> {

@@ -38,7 +38,7 @@ mod stand_ins;
 /// The flags for policies and objects, besides the folder of `--dir`.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct PolicyInput {
-    /// File or folder with policies and objects that replace those of the same name in
+    /// File or folder with policies and objects to evaluate; they replace those of the same name in
     /// --cluster-state; - is standard input (repeatable)
     #[arg(short = 'f', long = "filename", value_name = "PLACE")]
     pub(crate) filename: Vec<PathBuf>,

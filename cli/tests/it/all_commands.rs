@@ -202,7 +202,7 @@ fn counts_invalid_lines_and_fails_on_them_with_strict() {
     warning: bad.jsonl:2: flow: invalid type: integer `7`, expected an object at column 10 (the first of 2 such lines)
     4 flows received: 1 learned, 0 uncovered, 1 skipped, 0 violating, 2 errors; 0 lost by the source
     skipped: replies (1)
-    1 proposal, 0 undecided rules
+    1 proposal, 0 uncovered connections
     ");
 }
 
@@ -227,7 +227,7 @@ fn skips_a_line_that_is_too_long() {
     ----- stderr -----
     warning: huge.jsonl:2: the record is longer than 16777216 bytes
     3 flows received: 2 learned, 0 uncovered, 0 skipped, 0 violating, 1 error; 0 lost by the source
-    1 proposal, 0 undecided rules
+    1 proposal, 0 uncovered connections
     seen, but without a proposal: shop/pods/app=web
     hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
@@ -256,7 +256,7 @@ fn uses_the_readable_part_of_the_cluster_state() {
     warning: state/a.yaml, line 3: mismatched bracket '[' closed by '}'
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 undecided rules
+    6 proposals, 4 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");

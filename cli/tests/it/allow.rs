@@ -17,7 +17,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z (dry run)
     ----- stderr -----
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
-    opened in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
+    new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     assert_eq!(environment.files("policies"), before);
     insta::assert_snapshot!(environment.run(&format!("allow {} --dir policies", &id[..4])), @"
@@ -26,7 +26,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z
     ----- stderr -----
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
-    opened in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
+    new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
@@ -91,7 +91,7 @@ fn allows_a_workload_by_its_pod_labels() {
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
-    opened in shop/deployment-web-egress: to shop/statefulset/db on 9999/TCP
+    new rules in shop/deployment-web-egress: to shop/statefulset/db on 9999/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
     proposal shop/deployment-web-egress
@@ -124,7 +124,7 @@ fn allowing_a_violation_removes_it() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress allows vf760ecfd
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
-    opened in shop/deployment-web-egress: to shop/deployment/cache on 6379/TCP
+    new rules in shop/deployment-web-egress: to shop/deployment/cache on 6379/TCP
     ");
     let run = environment.run("get deployment-web-egress -o wide --dir policies");
     insta::assert_snapshot!(run, @"
@@ -147,7 +147,7 @@ fn a_suggested_port_range_replaces_its_ports() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows sfqhgy9
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
-    opened in shop/deployment-web-egress: to shop/deployment/api on 20000-20024/TCP
+    new rules in shop/deployment-web-egress: to shop/deployment/api on 20000-20024/TCP
     ");
     let rules = environment.run_ok("get deployment-web-egress --dir policies -o yaml");
     assert!(rules.contains("endPort: 20024"), "{rules}");
@@ -215,7 +215,7 @@ fn warns_about_a_cidr_for_pods() {
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
     warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
-    opened in shop/deployment-web-egress: to 10.99.0.0/16 on 9999/TCP
+    new rules in shop/deployment-web-egress: to 10.99.0.0/16 on 9999/TCP
     ");
 }
 

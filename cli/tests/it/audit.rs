@@ -314,7 +314,7 @@ fn sarif_has_what_code_scanning_requires_also_without_a_file() {
 #[test]
 fn workloads_that_run_are_monitored_before_they_get_policies() {
     let report = audit(&Environment::new(), "audit --cluster-state state.yaml -n shop");
-    assert_eq!(report["namespaces"][0]["next"]["command"], "kubectl netenf install");
+    assert_eq!(report["namespaces"][0]["next"]["command"], "kubectl netenf install --image IMAGE");
 }
 
 #[test]

@@ -76,6 +76,26 @@ fn exits_with_3_if_the_answer_depends_on_an_unknown_address() {
 }
 
 #[test]
+fn a_policy_without_evidence_has_rules_and_is_fixed_by_a_command() {
+    let environment = Environment::of_demo();
+    std::fs::create_dir_all(environment.path("own/shop")).unwrap();
+    environment.write(
+        "own/shop/deployment-api-ingress.policy.yaml",
+        "{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: WorkloadNetworkPolicy,
+          metadata: {name: deployment-api-ingress, namespace: shop},
+          spec: {mode: protect, backend: kubernetes, targetRef: {kind: Deployment, name: api}, direction: Ingress,
+            kubernetes: {podSelector: {matchLabels: {app: api}}, policyTypes: [Ingress],
+              ingress: [{from: [{podSelector: {matchLabels: {app: web}}}], ports: [{port: 8080}]}]}}}",
+    );
+    let listed = environment.run_ok("get -n shop --dir own");
+    assert!(listed.contains("deployment-api-ingress   protect   1 "), "{listed}");
+    let audit = environment
+        .run("audit -n shop --dir own --cluster-state state.yaml --input-file flows.jsonl");
+    let command = "with kubectl netenf allow --from monitoring/statefulset/prometheus --to shop/deployment/api:9102/TCP --dir own";
+    assert!(audit.stdout.contains(command), "{audit}");
+}
+
+#[test]
 fn evaluates_our_policies_for_istio() {
     let environment = Environment::new();
     let check = "check --from shop/deploy/web --to shop/svc/api:80 -f istio.yaml --cluster-state state.yaml";
@@ -256,7 +276,7 @@ fn names_a_pod_that_the_cluster_state_lacks() {
     exit 0
     ----- stderr -----
     1 flow received: 0 learned, 1 uncovered, 0 skipped, 0 violating, 0 errors; 0 lost by the source
-    0 proposals, 0 undecided rules; the uncovered flows belong to no proposal
+    0 proposals, 0 uncovered connections; the uncovered flows belong to no proposal
     seen, but without a proposal: shop/pod/b-1
     hint: --cluster-state lacks 1 pod of this recording, such as shop/pod/b-1; export the objects while these pods exist
     ");

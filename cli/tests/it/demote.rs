@@ -115,7 +115,7 @@ fn a_namespace_returns_to_monitor_mode_with_a_warning_for_pods_that_stay_isolate
 
     assert_eq!((run.code, run.stdout.matches("demoted (monitor)").count()), (0, 2), "{run}");
     assert!(
-        run.stderr.contains("api-ingress, NetworkPolicy shop/closed may cut its pods off"),
+        run.stderr.contains("api-ingress no longer protects, NetworkPolicy shop/closed still"),
         "{run}"
     );
     assert!(!run.stderr.contains("api-egress, NetworkPolicy"), "{run}");

@@ -171,10 +171,10 @@ fn shows_a_changed_mode() {
     exit 1
     ----- stdout -----
     policy shop/statefulset-db-ingress
-      allow     <- shop/cronjob/report  5432/TCP  4 times  last 3h ago
-      allow     <- shop/deployment/api  5432/TCP  40 times  last 3h ago
-      blocked   <- shop/deployment/web  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
-    ~ state        monitor to protect
+      allow        <- shop/cronjob/report  5432/TCP  4 times  last 3h ago
+      allow        <- shop/deployment/api  5432/TCP  40 times  last 3h ago
+      kept-blocked <- shop/deployment/web  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
+    ~ state           monitor to protect
     ");
 }
 

@@ -144,8 +144,8 @@ fn prints_proposals_without_a_folder() {
       lastNewRule: "2026-09-01T08:00:05Z"
     ----- stderr -----
     389 flows received: 88 learned, 3 uncovered, 298 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: of workloads that are not selected (148), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
-    1 proposal, 1 undecided rule
+    skipped: of workloads that are not selected (148), replies (130), of kinds that get no proposals, such as Jobs (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 1 uncovered connection
     "#);
     assert_eq!(environment.files("."), before);
 }
@@ -165,7 +165,7 @@ fn lists_the_changes_in_a_folder() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 undecided rules
+    6 proposals, 4 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");
@@ -208,7 +208,7 @@ fn learning_again_adds_counts_until_fresh() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 undecided rules
+    6 proposals, 4 uncovered connections
     warning: flows from 2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z were learned before; if these are the same, they are counted twice (--fresh starts over)
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
@@ -284,7 +284,7 @@ fn json_counts_add_up_to_received() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 undecided rules
+    6 proposals, 4 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     "#);
@@ -308,8 +308,8 @@ fn prints_the_same_names_as_get() {
     workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-prometheus-egress
     ----- stderr -----
     389 flows received: 28 learned, 0 uncovered, 361 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
-    1 proposal, 0 undecided rules
+    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals, such as Jobs (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 0 uncovered connections
     ");
 }
 
@@ -323,8 +323,8 @@ fn a_dry_run_writes_nothing() {
     workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/statefulset-prometheus-egress created (dry run)
     ----- stderr -----
     389 flows received: 28 learned, 0 uncovered, 361 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
-    1 proposal, 0 undecided rules
+    skipped: of workloads that are not selected (211), replies (130), of kinds that get no proposals, such as Jobs (12), from the pod's own node (7), denied by a policy (1)
+    1 proposal, 0 uncovered connections
     ");
     assert_eq!(environment.files("."), before, "not even the folder");
     assert!(!environment.path("new").exists());
@@ -340,7 +340,7 @@ fn a_dry_run_writes_nothing() {
     ----- stderr -----
     18 flows received: 12 learned, 0 uncovered, 6 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (6)
-    3 proposals, 0 undecided rules
+    3 proposals, 0 uncovered connections
     ");
     assert_eq!(environment.files("policies"), before);
 }
@@ -384,8 +384,8 @@ fn reports_that_the_dns_of_the_cluster_gets_no_ingress_policy() {
     exit 0
     ----- stderr -----
     389 flows received: 0 learned, 0 uncovered, 389 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: of workloads that are not selected (199), replies (130), to the cluster's DNS (40), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
-    0 proposals, 0 undecided rules
+    skipped: of workloads that are not selected (199), replies (130), to the cluster's DNS (40), of kinds that get no proposals, such as Jobs (12), from the pod's own node (7), denied by a policy (1)
+    0 proposals, 0 uncovered connections
     hint: the cluster's DNS gets no ingress policy, since every workload needs it
     ");
 }
@@ -397,8 +397,8 @@ fn reports_that_no_selected_workload_was_seen() {
     exit 0
     ----- stderr -----
     389 flows received: 0 learned, 0 uncovered, 389 skipped, 0 violating, 0 errors; 0 lost by the source
-    skipped: of workloads that are not selected (239), replies (130), of kinds that get no proposals (12), from the pod's own node (7), denied by a policy (1)
-    0 proposals, 0 undecided rules
+    skipped: of workloads that are not selected (239), replies (130), of kinds that get no proposals, such as Jobs (12), from the pod's own node (7), denied by a policy (1)
+    0 proposals, 0 uncovered connections
     hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload
     ");
 }
@@ -443,7 +443,7 @@ fn a_promoted_workload_gets_violations_instead_of_rules() {
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: replies (6)
-    2 proposals, 1 policy, 0 undecided rules
+    2 proposals, 1 policy, 0 uncovered connections
     ");
     insta::assert_snapshot!(environment.run("get -n shop -o wide --dir policies"), @"
     exit 0

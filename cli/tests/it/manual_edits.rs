@@ -118,7 +118,7 @@ fn flows_that_no_rule_can_express_prevent_protecting() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress updated
     ----- stderr -----
     2 flows received: 0 learned, 2 uncovered, 0 skipped, 0 violating, 0 errors; 0 lost by the source
-    1 proposal, 1 policy, 4 undecided rules
+    1 proposal, 1 policy, 4 uncovered connections
     ");
     let reasons = || {
         let uncovered = object(&environment)["status"]["uncovered"].clone();
@@ -207,7 +207,7 @@ fn uncovered_items_beside_a_hand_written_policy_count_once(#[case] rules: Value)
     let environment = Environment::with_proposals();
     let uncovered = || {
         let report = environment.run(DEMO).stderr;
-        let totals = report.lines().find(|line| line.contains(" undecided rule")).unwrap();
+        let totals = report.lines().find(|line| line.contains(" uncovered connection")).unwrap();
         totals.rsplit(", ").next().unwrap().to_owned()
     };
     let expected = uncovered();

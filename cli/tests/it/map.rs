@@ -21,6 +21,24 @@ pub(crate) const MAILER: &str = "{apiVersion: apps/v1, kind: Deployment, metadat
  spec: {selector: {matchLabels: {app: mailer}}, template: {metadata: {labels: {app: mailer}},
   spec: {containers: [{name: mailer, image: mailer, env: [{name: MAIL_URL, value: 'https://api.mailgun.net'}]}]}}}}";
 
+/// A tree of services, which all call one collector.
+fn thirty_workloads() -> String {
+    let name = |number: usize| {
+        if number == 0 { "collector".to_owned() } else { format!("service-number-{number}") }
+    };
+    let objects = (0..30).map(|number| {
+        let (metadata, labels) = (json!({"name": name(number)}), json!({"app": name(number)}));
+        let servers = [0, 2 * number, 2 * number + 1].into_iter().filter(|server| number > 0 && *server < 30);
+        let container = json!({"name": "main", "args": servers.map(|server| format!("http://{}:8080", name(server))).collect::<Vec<_>>()});
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
+        [
+            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}),
+            json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": [{"port": 8080}]}}),
+        ]
+    });
+    objects.flatten().collect::<Value>().to_string()
+}
+
 /// The demo, in which `web` is monitored and has a violation.
 fn with_violation() -> Environment {
     let environment = Environment::with_proposals();
@@ -250,6 +268,14 @@ fn a_map_without_workloads_says_so(#[values("html", "svg", "mermaid", "dot")] fo
             .run_ok(&format!("map --cluster-state empty.yaml -o {format}"))
             .contains("There are no workloads.")
     );
+}
+
+#[test]
+fn a_crowded_picture_keeps_its_ports() {
+    let environment = Environment::new();
+    environment.write("app.json", thirty_workloads());
+    let ports = environment.run_ok("map -f app.json -o svg").matches(">8080<").count();
+    assert!(ports > 24, "{ports} ports; a page leaves them out above 24 lines");
 }
 
 #[test]

@@ -252,7 +252,7 @@ fn an_address_of_the_cluster_is_no_outside_server(#[case] address: &str, #[case]
     );
     let ends = format!("--from deploy/worker --to {address} -n shop --dir policies");
     let run = environment.run(&format!("allow {ends}"));
-    assert!(run.stderr.contains(&format!("may now call {name} ")), "{run}");
+    assert!(run.stderr.contains(&format!(" call {name} ")), "{run}");
     let run =
         environment.run(&format!("check {ends} --assume-protect --cluster-state state.gz -o json"));
     assert_eq!(run.stdout.parse::<Value>().unwrap()["egress"]["verdict"], "allow", "{run}");

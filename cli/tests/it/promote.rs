@@ -87,7 +87,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h < 30h                                  FAIL  (record longer, or accept with --accept window)
     PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              FAIL  (wait until no new rules appear, or accept with --accept new-rules)
-    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
       - api.example.com 443/TCP external [ujr958z]
       - db 9999/TCP never answered [uv1v9c5]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
@@ -107,7 +107,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h < 30h                                  accepted
     PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              accepted
-    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
       - api.example.com 443/TCP external [ujr958z]
       - db 9999/TCP never answered [uv1v9c5]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
@@ -154,7 +154,7 @@ fn keeps_showing_accepted_items() {
         .run_ok("demote deployment/web --direction egress --to proposal -n shop --dir policies");
     assert!(shown(get).contains(" kept-blocked(2) "), "{}", shown(get));
     let diff = shown("diff deployment-web-egress -n shop");
-    let accepted = diff.lines().filter(|line| line.starts_with("  blocked   -> "));
+    let accepted = diff.lines().filter(|line| line.starts_with("  kept-blocked -> "));
     assert_eq!(accepted.count(), 2, "{diff}");
     environment
         .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --fresh --dir policies");
@@ -344,7 +344,7 @@ fn one_failed_preflight_prevents_all_changes() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress   window 25h >= 24h                                 pass
     PREFLIGHT  deployment-web-egress   new rules in the last recorded 1h: 0              pass
-    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  accepted
+    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
       - api.example.com 443/TCP external [ujr958z]
       - db 9999/TCP never answered [uv1v9c5]
     PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, all of them listed as uncovered  accepted
@@ -355,7 +355,7 @@ fn one_failed_preflight_prevents_all_changes() {
     PREFLIGHT  deployment-web-egress   DNS is allowed                                    pass
     PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                 pass
     PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0              pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)           accepted
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)           decided
       - n2 8080/TCP never answered [u986z0k]
     PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0      pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
@@ -373,7 +373,7 @@ fn one_failed_preflight_prevents_all_changes() {
     ----- stdout -----
     PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
     PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0          pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)       accepted
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)       decided
       - n2 8080/TCP never answered [u986z0k]
     PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn

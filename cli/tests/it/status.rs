@@ -11,7 +11,7 @@ fn counts_every_observation_once() {
     window      25h (2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z)
     received    389
     learned     236
-    uncovered   15
+    uncovered   15 (seen, but without a rule)
     violations  0
     errors      0
     skipped     138
@@ -91,7 +91,7 @@ fn check_fails_on_errors_and_without_flows() {
     window      none: no flow with a time was learned
     received    0
     learned     0
-    uncovered   0
+    uncovered   0 (seen, but without a rule)
     violations  0
     errors      0
     skipped     0
@@ -125,6 +125,6 @@ fn reports_counts_over_the_limits_of_a_folder() {
     lost        18446744073709551615 (reported by the sources, not part of received)
     without a proposal  22
       and 2 more; -o json shows all
-    not stored  connections: 3, nodes: 1 (over the limits of a folder)
+    not stored  edges: 3, nodes: 1 (over the limits of a folder)
     ");
 }

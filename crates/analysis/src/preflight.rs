@@ -65,6 +65,20 @@ pub struct Check {
     pub details: Vec<String>,
 }
 
+impl Check {
+    /// The result as a word for people.
+    pub fn result_word(&self) -> &'static str {
+        match (self.result, self.name) {
+            (CheckResult::Pass, _) => "pass",
+            (CheckResult::Warn, _) => "warn",
+            (CheckResult::Fail, _) => "FAIL",
+            // Somebody has chosen to block these connections. "Accepted" would sound like allowed.
+            (CheckResult::Accepted, CheckName::Uncovered) => "decided",
+            (CheckResult::Accepted, _) => "accepted",
+        }
+    }
+}
+
 /// The result of a check.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CheckResult {

@@ -79,14 +79,17 @@ pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> Stri
         }
         contents.push_str("</g>\n");
     }
+    // A page shows the ports of the chosen workload. In a picture, nothing can be chosen.
+    let max_labeled = if is_page { MAX_UNCROWDED_LINES } else { usize::MAX };
     format!(
         "<g id=\"frames\">\n{frames}</g>\n<g id=\"edges\">\n{}</g>\n<g id=\"nodes\">\n{contents}</g>\n",
-        lines(overview, layout).0
+        lines(overview, layout, max_labeled).0
     )
 }
 
-/// The edges that are drawn at first, and whether some are left out.
-pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
+/// The edges that are drawn at first, and whether some are left out. More than `max_labeled` lines get
+/// no ports.
+pub(crate) fn lines(overview: &Overview, layout: &Layout, max_labeled: usize) -> (String, bool) {
     let mut routed = Vec::new();
     let is_folded =
         |node: usize| layout.places[node].is_some_and(|(group, _)| layout.groups[group].is_folded);
@@ -115,7 +118,7 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout) -> (String, bool) {
     if curves.len() > MAX_LINES {
         curves.clear();
     }
-    let is_crowded = routed.len() + curves.len() > MAX_UNCROWDED_LINES;
+    let is_crowded = routed.len() + curves.len() > max_labeled;
     let mut text = String::new();
     for (edge, route, origin) in routed {
         let label = if is_crowded { sign(edge.state).trim().to_owned() } else { edge_label(edge) };

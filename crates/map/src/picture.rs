@@ -21,7 +21,7 @@ pub fn svg(overview: &Overview) -> String {
     if overview.nodes.is_empty() {
         notes.push(("name", EMPTY.to_owned()));
     }
-    if drawing::lines(overview, &layout).1 {
+    if drawing::lines(overview, &layout, 0).1 {
         notes.push((
             "muted small",
             "There are too many edges to draw them all; map one namespace with -n, or use -o html."

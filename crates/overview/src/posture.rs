@@ -175,7 +175,7 @@ fn next_step(
                     stored(Subcommand::Promote, &[]),
                 ),
                 count => {
-                    let items = pluralize(count, "undecided rule");
+                    let items = pluralize(count, "uncovered connection");
                     (
                         3,
                         format!("{side} has a proposal with {items}"),

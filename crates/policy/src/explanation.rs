@@ -80,6 +80,13 @@ pub struct NearestRule {
     pub mismatches: Vec<Mismatch>,
 }
 
+impl NearestRule {
+    /// Whether it is worth naming to a person. A rule for another peer and another port is not.
+    pub fn is_close(&self) -> bool {
+        self.mismatches.len() == 1 || !self.mismatches.contains(&Mismatch::Peer)
+    }
+}
+
 /// Why an allow rule did not allow a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Mismatch {

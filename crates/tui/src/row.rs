@@ -69,11 +69,12 @@ pub(crate) enum Cell {
     Clock(Option<Timestamp>),
 }
 
-/// The titles of a list. A narrow pane leaves out columns after the `required` ones.
+/// The titles of a list.
 #[derive(Debug)]
 pub(crate) struct Columns {
     pub(crate) titles: &'static [&'static str],
-    pub(crate) required: usize,
+    /// The titles of the columns that a narrow pane leaves out, in this order.
+    pub(crate) optional: &'static [&'static str],
 }
 
 /// The time from `since` to `now`, such as `5m`.

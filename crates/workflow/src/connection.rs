@@ -392,18 +392,18 @@ fn describe(call: &Call, opened: &[&Entry], by: AllowBy<'_>) -> String {
     let manner = match (by, widest) {
         (AllowBy::Networks(networks), _) => {
             let networks: Vec<_> = networks.iter().map(ToString::to_string).collect();
-            &format!(", with all of {} at that end", networks.join(" and "))
+            &format!("; they allow all of {}", networks.join(" and "))
         }
         (AllowBy::Any(_), Opening::AnyCaller) | (AllowBy::Narrowest, Opening::Port) => {
-            ", and so may every other client"
+            "; they allow every other client too"
         }
-        (AllowBy::Any(_), _) => ", with all public addresses at that end",
+        (AllowBy::Any(_), _) => "; they allow all public addresses",
         (AllowBy::Name, _) | (AllowBy::Narrowest, Opening::Name) => ", wherever that name points",
-        (AllowBy::Narrowest, Opening::Nodes) => ", with all nodes at that end",
+        (AllowBy::Narrowest, Opening::Nodes) => "; they allow all nodes",
         (AllowBy::Narrowest, Opening::AnyAddress) => ", and every other address on that port",
         (AllowBy::Narrowest | AllowBy::Addresses | AllowBy::Peer, _) => "",
     };
-    format!("{client} may now call {server} on {port}{manner}")
+    format!("the new rules let {client} call {server} on {port}{manner}")
 }
 
 fn summary(ids: &[String]) -> String {

@@ -137,7 +137,7 @@ pub(crate) fn close_new_workloads(
         }
     }
     for policy in changed {
-        plan.add_result(policy.key(), "written (new workloads can only use DNS)");
+        plan.add_result(policy.key(), "written (workloads that are added later can only use DNS)");
         plan.write(store, policy, Verb::Promote, "default-deny");
     }
     if !open_labels.is_empty() {

@@ -53,7 +53,7 @@ pub fn isolation_warnings<'a>(
         in_force.filter_map(|policy| Some(Arc::new(policy.translate()?.0))).collect();
     let warning = |(own, other)| {
         Level::Warning
-            .message(format!("without the rules of {own}, {other} may cut its pods off"))
+            .message(format!("when {own} no longer protects, {other} still isolates its pods, and blocks what it does not allow"))
             .with_hint("apply a policy that allows these pods what they need")
     };
     bypass::still_isolated(index, &ending, &[]).into_iter().map(warning).collect()

@@ -88,7 +88,7 @@ pub fn monitor_namespace<S: StoreView>(
         Vec::new()
     };
     for policy in &policies {
-        plan.add_result(policy.key(), "created (monitor)");
+        plan.add_result(policy.key(), "created without a proposal (monitor)");
         plan.write(store, policy.clone(), Verb::Promote, "to monitor");
     }
     open_for_monitoring(store, namespace, &all, &mut plan);

@@ -28,7 +28,7 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     }
     shop.learn("db:5432");
     user.expect(PROTECT, 1, "run kubectl netenf promote namespace/shop first");
-    user.expect("promote namespace/shop", 0, "4 policies created (monitor)");
+    user.expect("promote namespace/shop", 0, "4 policies created without a proposal (monitor)");
     assert_eq!(user.column("get", "STATE"), ["monitor"; 6]);
     user.expect(CONFIRM, 1, "no policy of shop is in protect mode");
 
@@ -36,7 +36,7 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     let id = undecided(user, "shop/deployment/cache", "6379/TCP");
     user.expect(PROTECT, 1, &format!("kubectl netenf allow {id} -n shop"));
     assert_eq!(shop.kubectl.run("get networkpolicies -o name"), "");
-    user.expect(&format!("allow {id}"), 0, "may now call shop/deployment/cache on 6379/TCP");
+    user.expect(&format!("allow {id}"), 0, " call shop/deployment/cache on 6379/TCP");
     user.expect(PROTECT, 0, "and then run kubectl netenf confirm namespace/shop");
     assert_eq!(shop.kubectl.run("get networkpolicies -o name").lines().count(), 8);
     user.run("check --from deployment/web --to deployment/cache:6379");

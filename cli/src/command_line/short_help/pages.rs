@@ -57,7 +57,7 @@ pub(super) const PAGES: &[Page] = &[
         verb: "get",
         flags: "namespace all-namespaces state watch output",
         examples: &[
-            ("List the proposals and policies of a namespace", "-n shop"),
+            ("List proposals and policies; UNCOVERED counts connections without a rule", "-n shop"),
             ("List all policies that block", "-A --state protect"),
         ],
     },
@@ -110,7 +110,11 @@ pub(super) const PAGES: &[Page] = &[
         flags: "namespace protect accept revert-after dry-run",
         examples: &[
             ("Monitor a namespace; this blocks nothing", "namespace/shop"),
-            ("Block what has no rule, for a trial of ten minutes", "namespace/shop --protect"),
+            ("A day later: block what has no rule, for a trial", "namespace/shop --protect"),
+            (
+                "The same without waiting a day",
+                "namespace/shop --protect --accept window,new-rules",
+            ),
         ],
     },
     Page {
@@ -211,7 +215,10 @@ pub(super) const PAGES: &[Page] = &[
     Page {
         verb: "uninstall",
         flags: "yes dry-run",
-        examples: &[("Remove the agent; policies in protect mode keep blocking", "")],
+        examples: &[(
+            "Remove the agent; policies keep blocking, except after install --enforce",
+            "",
+        )],
     },
     Page {
         verb: "completion",

@@ -226,7 +226,9 @@ impl Job {
                 Some(_) => format!("{files} would change; run the command without --dry-run"),
             });
         } else if patch.manual.is_empty() {
-            report("no file changed; if the cluster blocks the connection, apply the files");
+            report(
+                "no file changed, because the files or other policies allow this; if it is blocked, apply the files",
+            );
         }
         if !patch.manual.is_empty() {
             report("error: the connection stays blocked until what is printed above is added");
@@ -284,8 +286,9 @@ fn missing_rules(
             if let Some(first) = policies.clone().next()
                 && policies.all(|object| object.written_as() == WrittenAs::Netenf)
             {
-                return Err(refusal(&format!("netenf's own {first} denies it"))
-                    .with_hint("run the command without --into"));
+                return Err(refusal(&format!("netenf's own {first} denies it")).with_hint(
+                    "run the command without --into; that changes only netenf's policies",
+                ));
             }
             let is_known = |port: &_| {
                 rules.iter().any(|known| {

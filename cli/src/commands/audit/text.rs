@@ -92,7 +92,7 @@ fn namespaces(overview: &Overview, limit: usize) -> String {
     if overview.namespaces.is_empty() {
         return "There are no workloads.\n".to_owned();
     }
-    let mut table = Table::new(&["NAMESPACE", "WORKLOADS", "INGRESS", "EGRESS", "NEXT"]);
+    let mut table = Table::new(&["NAMESPACE", "WORKLOADS", "INGRESS", "EGRESS", "PROTECT-NEXT"]);
     for namespace in overview.namespaces.iter().take(limit) {
         table.row(vec![
             namespace.title(),

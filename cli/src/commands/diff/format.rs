@@ -12,6 +12,9 @@ use super::pair::Pair;
 use crate::error::CommandError;
 use crate::output::{self, Items, Sorted, escaped, markdown_cell};
 
+/// The least width of the column with the kind of a line.
+const KIND_WIDTH: usize = 9;
+
 pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
     let (mut text, mut shown) = (String::new(), BTreeSet::new());
     for (pair, all) in compared {
@@ -29,6 +32,7 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
             lines.iter().map(|line| part(line).chars().count()).max().unwrap_or(0)
         };
         let (peers, ports) = (width(|line| &line.peer), width(|line| &line.port));
+        let kinds = lines.iter().map(|line| line.kind_text().len()).fold(KIND_WIDTH, usize::max);
         for line in lines {
             let arrow = match (line.kind, line.direction) {
                 ("state", _) => "  ",
@@ -36,7 +40,7 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
                 (_, Direction::Ingress) => "<-",
             };
             let row = format!(
-                "{} {:<9} {arrow} {:<peers$}  {:<ports$}  {}",
+                "{} {:<kinds$} {arrow} {:<peers$}  {:<ports$}  {}",
                 line.change.symbol(),
                 line.kind_text(),
                 line.peer,

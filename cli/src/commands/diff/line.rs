@@ -87,7 +87,7 @@ pub(super) struct Evidence {
 impl Line {
     /// The kind for people, to whom "accepted" would mean allowed.
     pub(super) fn kind_text(&self) -> &'static str {
-        if self.kind == "accepted" { "blocked" } else { self.kind }
+        if self.kind == "accepted" { "kept-blocked" } else { self.kind }
     }
 }
 

@@ -120,7 +120,7 @@ pub(super) fn report_missing_names(
 fn hint_without_proposals(outcome: &LearningResult) -> &'static str {
     let has = |reason: SkipReason| outcome.funnel.skipped.contains_key(reason.name());
     if has(SkipReason::Denied) && !has(SkipReason::OutOfScope) && !has(SkipReason::NotSubject) {
-        "hint: denied connections get no rule; the command violations lists them, and allow opens them"
+        "hint: denied connections get no rule; to list them, give the same input to the command violations, without --dir"
     } else {
         "hint: no selected workload was seen; check the reasons above, and -n, --subjects and --exclude-workload"
     }

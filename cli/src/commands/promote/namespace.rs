@@ -90,7 +90,7 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     let when = match (missing_time, &global.cluster) {
         (0, _) => String::new(),
         (seconds, Some(_)) => {
-            format!("in {}, at {}, ", format_duration(seconds), time_after(seconds))
+            format!("keep learning until {}, and then ", time_after(seconds))
         }
         (seconds, None) => format!("learn {} more of traffic, and then ", format_duration(seconds)),
     };

@@ -39,7 +39,7 @@ pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)], remark: &str) -> String
     });
     let mut lines: Vec<String> = passed_line(passed, checks, remark).into_iter().collect();
     for (position, Group { check, policies }) in groups.iter().enumerate() {
-        lines.push(heading(check.result, &check.message));
+        lines.push(heading(check, &check.message));
         lines.push(indented(&format!("in {}", policies.join(", "))));
         lines.extend(check.details.iter().map(|detail| indented(&format!("- {detail}"))));
         let is_repeated =
@@ -68,12 +68,13 @@ fn passed_line(
     let total = checks.iter().map(|(_, checks)| checks.len()).sum();
     let counts = format!("{passed} of {}", pluralize(total, "check"));
     let line = format!("{counts}{remark}");
-    (passed > 0).then(|| heading(CheckResult::Pass, &line))
+    let mut all = checks.iter().flat_map(|(_, checks)| checks);
+    Some(heading(all.find(|check| check.result == CheckResult::Pass)?, &line))
 }
 
-fn heading(result: CheckResult, message: &str) -> String {
+fn heading(check: &Check, message: &str) -> String {
     let indent = "PREFLIGHT  ".len() + RESULT_WIDTH + 2;
-    format!("PREFLIGHT  {}  {}", result_text(result, RESULT_WIDTH), fitted(message, indent))
+    format!("PREFLIGHT  {}  {}", result_text(check, RESULT_WIDTH), fitted(message, indent))
 }
 
 fn indented(text: &str) -> String {

@@ -83,20 +83,19 @@ fn result_name(result: CheckResult) -> &'static str {
     }
 }
 
-/// The result as a word in its colour, filled to `width`.
-pub(super) fn result_text(result: CheckResult, width: usize) -> String {
-    let (color, word) = match result {
-        CheckResult::Pass => (32, "pass"),
-        CheckResult::Warn => (33, "warn"),
-        CheckResult::Fail => (31, "FAIL"),
-        CheckResult::Accepted => (33, "accepted"),
+/// The result of a check as a word in its colour, filled to `width`.
+pub(super) fn result_text(check: &Check, width: usize) -> String {
+    let color = match check.result {
+        CheckResult::Pass => 32,
+        CheckResult::Warn | CheckResult::Accepted => 33,
+        CheckResult::Fail => 31,
     };
-    colored(color, &format!("{word:<width$}"))
+    colored(color, &format!("{:<width$}", check.result_word()))
 }
 
 /// Formats a check of the preflight: its message, its result, and a hint unless it is accepted.
 fn line(name: &str, item: &Check, width: usize) -> String {
-    let result = result_text(item.result, 0);
+    let result = result_text(item, 0);
     let hint = item
         .hint
         .as_ref()

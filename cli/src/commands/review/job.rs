@@ -131,11 +131,11 @@ fn message_lines(message: &UserMessage, global: &GlobalArgs) -> Vec<Line> {
 }
 
 fn check_lines(check: &Check) -> impl Iterator<Item = Line> {
-    let (result, tone) = match check.result {
-        CheckResult::Fail => ("FAIL", Tone::Bad),
-        CheckResult::Pass => ("pass", Tone::Good),
-        CheckResult::Warn => ("warn", Tone::Accent),
-        CheckResult::Accepted => ("accepted", Tone::Accent),
+    let result = check.result_word();
+    let tone = match check.result {
+        CheckResult::Fail => Tone::Bad,
+        CheckResult::Pass => Tone::Good,
+        CheckResult::Warn | CheckResult::Accepted => Tone::Accent,
     };
     let details = check.details.iter().map(|detail| Tone::Plain.line(format!("  - {detail}")));
     // The review has keys instead of the flags that hints end with.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use netenf_api::metadata::{REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
+use netenf_api::metadata::{MANAGED_LABEL, REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
 use netenf_proposals::advice;
@@ -133,6 +133,9 @@ fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
             let ResourceKey { namespace, name, .. } = key;
             error.with_hint(format!(
                 "connections are still denied; end that now with kubectl delete {kind} {name} -n {namespace}"
+            ))
+            .with_hint(format!(
+                "to end all of netenf's policies there, run kubectl delete {kind} -l {MANAGED_LABEL} -n {namespace}"
             ))
         }
         Ok(_) | Err(_) => error,

@@ -54,7 +54,7 @@ fn the_text_fits_on_a_page_and_counts_the_rest() {
     assert!(
         short.lines().count() <= 60
             && short.contains("200 medium")
-            && short.contains("--all lists"),
+            && short.contains("94 not shown without --all"),
         "{short}"
     );
     assert_eq!([&short, &all].map(|text| text.matches("empty-peer").count()), [1, 100]);

@@ -3,9 +3,8 @@
 
 use netenf_testkit::browser::Browser;
 use netenf_testkit::generate::with_policies;
-use serde_json::{Value, json};
 
-use super::{MAP, with_hostile_names, with_violation};
+use super::{MAP, thirty_workloads, with_hostile_names, with_violation};
 use crate::environment::Environment;
 
 #[test]
@@ -140,21 +139,8 @@ fn is_empty(browser: &mut Browser) {
 }
 
 fn is_legible_with_thirty_workloads(browser: &mut Browser) {
-    let name = |number: usize| {
-        if number == 0 { "collector".to_owned() } else { format!("service-number-{number}") }
-    };
-    let objects = (0..30).map(|number| {
-        let (metadata, labels) = (json!({"name": name(number)}), json!({"app": name(number)}));
-        let servers = [0, 2 * number, 2 * number + 1].into_iter().filter(|server| number > 0 && *server < 30);
-        let container = json!({"name": "main", "args": servers.map(|server| format!("http://{}:8080", name(server))).collect::<Vec<_>>()});
-        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container]}});
-        [
-            json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata, "spec": {"selector": {"matchLabels": labels}, "template": template}}),
-            json!({"apiVersion": "v1", "kind": "Service", "metadata": metadata, "spec": {"selector": labels, "ports": [{"port": 8080}]}}),
-        ]
-    });
     let environment = Environment::new();
-    environment.write("app.json", objects.flatten().collect::<Value>().to_string());
+    environment.write("app.json", thirty_workloads());
     open(browser, &environment, "map -f app.json");
     let sizes = "[...document.querySelectorAll('.node .name')].map(name => parseFloat(getComputedStyle(name).fontSize) * name.getCTM().a)";
     let smallest = browser.evaluate(&format!("Math.min(...{sizes})"));

@@ -83,7 +83,9 @@ pub(super) fn quiet(input: &PreflightInput<'_>, requirements: &Requirements) -> 
         return item(
             CheckName::Quiet,
             CheckResult::Warn,
-            format!("new rules in the last recorded {period}: unknown"),
+            format!(
+                "new rules in the last recorded {period}: unknown, since no traffic was recorded"
+            ),
         );
     }
     // The period counts recorded time: a pause between recordings would always be quiet.

@@ -197,7 +197,13 @@ fn check_link(
         ),
     };
     let (object, rule) = cause(&side.decision, direction)?;
-    let fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
+    let mut fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
+    if object.written_as() == WrittenAs::Netenf && link.members.iter().all(Option::is_some) {
+        // Nobody keeps such a policy in a file.
+        let words = ["--from", &client, "--to", &format!("{server}:{}", connection.ports)];
+        let command = command(Subcommand::Allow, &words, &[&cluster.input.store_flags]);
+        fix = format!("{fix}, with {command}");
+    }
     let finding = audit.add(
         (Check::DeniedConnection, severity),
         object,

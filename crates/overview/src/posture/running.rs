@@ -68,9 +68,11 @@ impl<'a> Running<'a> {
                 (WITHOUT_PROPOSAL, "cannot be closed by Istio", install(&["--provider", "node"]))
             }
             (None, Some(_)) => (1, "has no policy", promote(&[])),
-            (None, None) => {
-                (WITHOUT_PROPOSAL, "has no policy, and nothing was learned", install(&[]))
-            }
+            (None, None) => (
+                WITHOUT_PROPOSAL,
+                "has no policy, and nothing was learned",
+                install(&["--image", "IMAGE"]),
+            ),
         };
         let reason = format!("{} {state}", direction.name());
         Some(NextStep { workload: member.short_name(), reason, command, rank })

@@ -53,7 +53,7 @@ impl Overview {
         let count: usize = listed.iter().map(|group| 1 + group.others.len()).sum();
         match self.findings.len() - count {
             0 => self.findings_summary(),
-            _ => format!("{}; {count} shown, --all lists all", self.findings_summary()),
+            rest => format!("{}; {rest} not shown without --all", self.findings_summary()),
         }
     }
 }

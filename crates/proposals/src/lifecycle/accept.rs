@@ -27,7 +27,9 @@ pub fn accept_uncovered(
                 identifier::find(object.uncovered().iter().map(|entry| entry.id.as_str()), id)
             })
             .collect::<Result<_, _>>()
-            .map_err(|reason| Refusal::new("accept uncovered items of", resource.key(), reason))?,
+            .map_err(|reason| {
+                Refusal::new("block the uncovered connections of", resource.key(), reason)
+            })?,
     };
     if positions.is_empty() {
         return Ok(object);

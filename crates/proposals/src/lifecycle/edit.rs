@@ -58,7 +58,7 @@ pub fn edit_rule(resource: &Resource, key: &RuleKey, edit: RuleEdit) -> Result<R
 
 /// Adds the rule for the evidence entry `key` again, after it was refused.
 pub fn restore(resource: &Resource, key: &RuleKey) -> Result<Resource, Refusal> {
-    change(resource, "accept a rule of", key, |object, position| {
+    change(resource, "allow a rule of", key, |object, position| {
         let unknown = || RefusalReason::UnknownPeer { rule: key.to_string() };
         let entry = object.evidence()[position].clone();
         match object.capabilities().peers {

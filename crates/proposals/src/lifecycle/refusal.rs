@@ -328,7 +328,7 @@ impl RefusalReason {
             Self::NoIdentity { .. } => {
                 "bring the peer into the mesh and learn again, or allow its port for everyone with --any".into()
             }
-            Self::IsSuggestion { .. } => "accept the suggestion as a range, or leave the list".into(),
+            Self::IsSuggestion { .. } => "allow the suggestion as a range, or leave the list".into(),
             Self::NoSuggestion { .. } => "allow it as a peer, as addresses, as a CIDR, or as any".into(),
             Self::OutsideBlocks { .. } => {
                 "give a wider CIDR or more of them, or allow the addresses themselves".into()

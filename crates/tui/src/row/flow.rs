@@ -7,8 +7,10 @@ use super::{Cell, Columns, Row, RowId, direction_name, port_name, port_range};
 use crate::filter::Fields;
 use crate::line::Tone;
 
-pub(crate) const COLUMNS: Columns =
-    Columns { titles: &["FROM", "TO", "PORT", "VERDICT", "TIME", "DIR", "NODE"], required: 4 };
+pub(crate) const COLUMNS: Columns = Columns {
+    titles: &["FROM", "TO", "PORT", "VERDICT", "TIME", "DIR", "NODE"],
+    optional: &["NODE", "DIR", "TIME"],
+};
 
 /// A flow that the agent observed.
 #[derive(Debug, Clone)]

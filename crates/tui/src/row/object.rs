@@ -11,7 +11,7 @@ use crate::line::Tone;
 
 pub(crate) const COLUMNS: Columns = Columns {
     titles: &["WORKLOAD", "DIR", "STATE", "UNCOVERED", "NEW", "RULES", "AGE"],
-    required: 2,
+    optional: &["AGE", "RULES", "NEW", "UNCOVERED", "STATE"],
 };
 
 /// The row has the object's namespace unless the list shows only `namespace`.

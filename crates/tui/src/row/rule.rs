@@ -17,8 +17,10 @@ use super::{
 use crate::filter::Fields;
 use crate::line::Tone;
 
-pub(crate) const COLUMNS: Columns =
-    Columns { titles: &["STATE", "PEER", "PORT", "COUNT", "LAST", "WHY"], required: 3 };
+pub(crate) const COLUMNS: Columns = Columns {
+    titles: &["STATE", "PEER", "PORT", "COUNT", "LAST", "WHY"],
+    optional: &["LAST", "COUNT", "WHY"],
+};
 
 pub(super) const REFUSED: &str = "refused";
 

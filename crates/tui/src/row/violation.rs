@@ -13,7 +13,7 @@ use crate::line::Tone;
 
 pub(crate) const COLUMNS: Columns = Columns {
     titles: &["FROM", "TO", "PORT", "MODE", "COUNT", "LAST", "DIR", "REASON", "ID"],
-    required: 3,
+    optional: &["ID", "REASON", "DIR", "LAST", "COUNT", "MODE"],
 };
 
 /// Unexpected denials have the first ranks, then the latest violations.

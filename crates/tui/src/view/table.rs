@@ -25,8 +25,9 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>, pane: Pane, frame: Re
         .map(|(_, row)| row.cells.iter().map(|cell| cell.format(model.now)).collect())
         .collect();
     let (_, titles) = split_left(frame.inner(Margin::new(1, 1)), GUTTER);
-    let widths = column_widths(list.columns, &texts, titles.width);
-    canvas.columns(titles, &widths, list.columns.titles.iter().map(|it| (it, style(Tone::Strong))));
+    let (shown, widths) = fitting_columns(list.columns, &texts, titles.width);
+    let title = |column: &usize| (list.columns.titles[*column], style(Tone::Strong));
+    canvas.columns(titles, &widths, shown.iter().map(title));
     for (((position, row), texts), line) in rows.zip(&texts).zip(area.rows()) {
         let style = match (position == list.cursor(), model.pane == pane) {
             (true, true) => style(row.tone).reversed(),
@@ -35,7 +36,7 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>, pane: Pane, frame: Re
         };
         canvas.highlight(line, style);
         let rest = canvas.text(line, &signs(list, position), style);
-        canvas.columns(rest, &widths, texts.iter().map(|text| (text, style)));
+        canvas.columns(rest, &widths, shown.iter().map(|column| (&texts[*column], style)));
     }
 }
 
@@ -50,17 +51,24 @@ fn signs(list: &List, position: usize) -> String {
     format!("{cursor}{state}")
 }
 
-/// The widths of the columns that fit.
-fn column_widths(columns: &Columns, rows: &[Vec<Cow<'_, str>>], available: u16) -> Vec<u16> {
-    let widest = |(column, title): (usize, &&str)| {
-        cells(rows.iter().map(|row| width(&row[column])).fold(title.len(), usize::max))
-            .min(available)
+/// The positions of the columns that fit, and their widths.
+fn fitting_columns(
+    columns: &Columns,
+    rows: &[Vec<Cow<'_, str>>],
+    available: u16,
+) -> (Vec<usize>, Vec<u16>) {
+    let widest = |column: &usize| {
+        let title = columns.titles[*column].len();
+        cells(rows.iter().map(|row| width(&row[*column])).fold(title, usize::max)).min(available)
     };
-    let mut widths: Vec<u16> = columns.titles.iter().enumerate().map(widest).collect();
-    let needed: Vec<u16> = widths.iter().map(|width| LONG_CELL.min(*width)).collect();
-    while widths.len() > columns.required && total_width(&needed[..widths.len()]) > available {
-        widths.pop();
+    let mut shown: Vec<usize> = (0..columns.titles.len()).collect();
+    for title in columns.optional {
+        let needed: Vec<u16> = shown.iter().map(|column| widest(column).min(LONG_CELL)).collect();
+        if total_width(&needed) > available {
+            shown.retain(|column| columns.titles[*column] != *title);
+        }
     }
+    let mut widths: Vec<u16> = shown.iter().map(widest).collect();
     shrink(&mut widths, available);
-    widths
+    (shown, widths)
 }
