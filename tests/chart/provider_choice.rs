@@ -20,7 +20,7 @@ fn takes_the_first_source_that_the_cluster_has_and_says_why() {
         )
     };
     let first = keys();
-    assert_chosen("node, because the cluster has no Hubble Relay, Goldmane or ztunnel");
+    assert_chosen("node agents, because the cluster has no Hubble Relay, Goldmane or ztunnel");
     assert!(first.contains("tls.key") && keys() == first, "an upgrade keeps the certificates");
 
     for namespace in ["istio-system", "calico-system"] {
