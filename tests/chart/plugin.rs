@@ -92,7 +92,8 @@ fn changes_nothing(cluster: &Cluster) {
     ] {
         start(cluster, &format!("{INSTALL} {flag}")).ends(code, &[text]);
     }
-    start(cluster, "install --image agent --dry-run").ends(0, &["(dry run)", "from node agents, because"]);
+    start(cluster, "install --image agent --dry-run")
+        .ends(0, &["(dry run)", "from node agents, because"]);
     start(cluster, "uninstall").ends(0, &["nothing to uninstall"]);
 }
 

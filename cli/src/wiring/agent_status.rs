@@ -69,23 +69,27 @@ pub(crate) struct Outcomes {
     skipped: BTreeMap<String, u64>,
 }
 
-/// Warns if the source of flows cannot show what protect mode blocks, and returns whether it did. No
-/// violations would otherwise look like no harm.
+/// Warns if the source of flows may not show what protect mode blocks. No violations would otherwise
+/// look like no harm. Returns whether it is certain that the source does not.
 pub(crate) fn warn_unseen_denials(global: &GlobalArgs) -> bool {
     let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
-    let nodes_enforce = || {
-        let status = live_flows::agent(global).ok().and_then(|agent| agent.status().ok());
-        status.is_some_and(|status| status.enforcer == Plugin::NODE_AGENT.title)
-    };
-    let is_blind = source.is_some_and(|source| source.provider == "node") && !nodes_enforce();
-    if is_blind {
-        let text = "blocked connections cannot be listed on this cluster: node agents do not see what protect mode blocks";
-        global.reporter.send([Level::Warning.message(text).with_hint(advice![
-            "test your application; to open a connection, run ",
-            Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"])
-        ])]);
+    if source.is_none_or(|source| source.provider != "node") {
+        return false;
     }
-    is_blind
+    // A user who may not forward a port cannot ask whether the node agents enforce.
+    let status = live_flows::agent(global).ok().and_then(|agent| agent.status().ok());
+    let text = match &status {
+        Some(status) if status.enforcer == Plugin::NODE_AGENT.title => return false,
+        Some(_) => {
+            "blocked connections cannot be listed on this cluster: node agents do not see what protect mode blocks"
+        }
+        None => "node agents do not see what protect mode blocks, unless they enforce the policies",
+    };
+    global.reporter.send([Level::Warning.message(text).with_hint(advice![
+        "test your application; to open a connection, run ",
+        Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"])
+    ])]);
+    status.is_some()
 }
 
 // === impl AgentStatus ===
