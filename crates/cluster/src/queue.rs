@@ -82,6 +82,9 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
     /// Waits for the next key that is due. No other worker gets it until [`Self::finish`] is
     /// called.
     pub async fn next(&self) -> K {
+        // A key with nothing to write never waits. Thousands of them in a row would keep all
+        // threads busy, until the leader had lost its Lease.
+        tokio::task::yield_now().await;
         loop {
             let changed = self.changed.notified();
             let (key, due) = {

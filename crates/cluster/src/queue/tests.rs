@@ -46,6 +46,22 @@ async fn each_key_wakes_a_worker() {
     assert_eq!(taken, [1, 2, 3]);
 }
 
+/// The renewal of the Lease is such a task.
+#[tokio::test(start_paused = true)]
+async fn a_worker_that_never_waits_lets_other_tasks_run() {
+    let queue = Arc::new(Queue::new(Limits::default(), Metrics::new(&mut Registry::default())));
+    (0..1_000).for_each(|key| queue.add(key).unwrap());
+    let worker = Arc::clone(&queue);
+    tokio::spawn(async move {
+        loop {
+            worker.finish(&worker.next().await, Outcome::Done);
+        }
+    });
+    let other = tokio::spawn(async move { queue.lock().len() });
+    let waiting = other.await.unwrap();
+    assert!(waiting > 990, "the other task only ran when {waiting} keys were left");
+}
+
 /// The time that a key waits in the queue does not count.
 #[tokio::test(start_paused = true)]
 async fn measures_the_time_of_processing() {
