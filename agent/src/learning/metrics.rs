@@ -1,5 +1,6 @@
 //! The metrics of learning.
 
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use netenf_flows::live::{Counts, State};
@@ -18,6 +19,8 @@ use crate::violations::Differences;
 pub(crate) struct Metrics {
     pub(super) drops: crate::drops::Metrics,
     flows: Family<Labels, Gauge>,
+    /// The reasons for skipping that have a series in `flows`.
+    skip_reasons: Arc<Mutex<Vec<&'static str>>>,
     received: Gauge,
     lost: Gauge,
     before_resume: Gauge,
@@ -49,6 +52,7 @@ impl Metrics {
         let metrics = Self {
             drops: crate::drops::Metrics::new(registry),
             flows: Family::default(),
+            skip_reasons: Arc::default(),
             received: Gauge::default(),
             lost: Gauge::default(),
             before_resume: Gauge::default(),
@@ -148,6 +152,12 @@ impl Metrics {
         for (reason, count) in &funnel.skipped {
             set("Skipped", reason, *count);
         }
+        // A reason disappears in a new term, or when its flows turn out to be violations.
+        let mut reasons = self.skip_reasons.lock().unwrap_or_else(PoisonError::into_inner);
+        for reason in reasons.iter().filter(|reason| !funnel.skipped.contains_key(*reason)) {
+            self.flows.remove(&Labels { source, outcome: "Skipped", reason });
+        }
+        *reasons = funnel.skipped.keys().copied().collect();
         self.received.set(saturating(funnel.received));
         self.lost.set(saturating(funnel.lost));
         self.edges.set(edges.try_into().unwrap_or(i64::MAX));
@@ -185,3 +195,6 @@ impl Metrics {
 fn saturating(count: u64) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }
+
+#[cfg(test)]
+mod tests;
