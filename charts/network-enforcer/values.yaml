@@ -77,7 +77,7 @@ controller:
   serviceAccount:
     annotations: {}
   resources:
-    requests: {cpu: 100m, memory: 256Mi}
+    requests: {cpu: 300m, memory: 384Mi}
     limits: {memory: 1Gi}
   podSecurityContext: &nonRoot
     runAsNonRoot: true

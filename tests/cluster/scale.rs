@@ -15,7 +15,7 @@ use std::time::Duration;
 use kube::api::{Api, DynamicObject};
 use kube::core::GroupVersionKind;
 use kube::discovery::ApiResource;
-use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::control_plane::{Client, ControlPlane, Options};
 use netenf_testkit::generate::{GeneratedCluster, Traffic};
 use tokio::time::sleep;
 
@@ -39,6 +39,8 @@ const FLUSHES: &str = "netenf_flush_duration_seconds_count";
 struct Cluster {
     plane: ControlPlane,
     client: kube::Client,
+    /// The agent's service account.
+    account: Client,
     agent: Agent,
     feed: Feed,
     pods: usize,
@@ -51,13 +53,19 @@ impl Cluster {
         let cluster = GeneratedCluster::of(traffic).unwrap();
         let pods = workloads::create(&client, &cluster).await;
         let feed = Feed::new(plane.folder());
-        let endpoint = format!("--provider-endpoint={}", feed.path().display());
         let account = account(&plane);
-        let replay = ["--provider-name=replay", &endpoint];
-        let agent = Agent::start_program(program, &account, "one", &[&replay, arguments].concat());
-        eventually(LONG, "the agent leads", || count(&agent, "netenf_leader") == 1).await;
-        Self { plane, client, agent, feed, pods }
+        let agent = start_agent(program, &account, &feed, arguments).await;
+        Self { plane, client, account, agent, feed, pods }
     }
+}
+
+/// Starts an agent that learns from `feed`, and waits until it leads.
+async fn start_agent(program: &Path, account: &Client, feed: &Feed, arguments: &[&str]) -> Agent {
+    let endpoint = format!("--provider-endpoint={}", feed.path().display());
+    let replay = ["--provider-name=replay", &endpoint];
+    let agent = Agent::start_program(program, account, "one", &[&replay, arguments].concat());
+    eventually(LONG, "the agent leads", || count(&agent, "netenf_leader") == 1).await;
+    agent
 }
 
 fn count(agent: &Agent, metric: &str) -> u64 {

@@ -64,6 +64,8 @@ pub struct Traffic {
     pub external: u64,
     /// The share of denied traffic.
     pub drops: u64,
+    /// The share of connections from a node to one of its pods, such as the kubelet's probes.
+    pub probes: u64,
 }
 
 /// The source whose format a recording has.
@@ -177,11 +179,12 @@ impl Traffic {
     /// The options with which `generate-flows` writes this traffic.
     pub fn options(&self) -> String {
         let Self { seed, flows, workloads, edges, replicas, namespaces, nodes, rate, .. } = self;
-        let Self { replies, dns, external, drops, .. } = self;
+        let Self { replies, dns, external, drops, probes, .. } = self;
         format!(
             "--seed {seed} --flows {flows} --workloads {workloads} --edges {edges} \
              --replicas {replicas} --namespaces {namespaces} --nodes {nodes} --rate {rate} \
-             --replies {replies} --dns {dns} --external {external} --drops {drops}"
+             --replies {replies} --dns {dns} --external {external} --drops {drops} \
+             --probes {probes}"
         )
     }
 }
@@ -202,6 +205,7 @@ impl Default for Traffic {
             dns: 10,
             external: 5,
             drops: 2,
+            probes: 5,
         }
     }
 }

@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 
 use super::feed::FlowWriter;
 use super::usage::Usage;
-use super::{Cluster, count};
+use super::{Cluster, count, start_agent};
 use crate::agent::Agent;
 
 /// The time for which the agent is measured without flows.
@@ -108,7 +108,7 @@ async fn measure(program: &Path) -> Run {
         rate: 20_000,
         ..Traffic::default()
     };
-    let Cluster { plane: _plane, client, agent, feed, pods } =
+    let Cluster { plane: _plane, client, account, agent, feed, pods } =
         Cluster::start(program, &traffic, &[]).await;
     let phase = Phase::start(&agent);
     sleep(IDLE).await;
@@ -121,7 +121,7 @@ async fn measure(program: &Path) -> Run {
     rows.push(phase.end(&name).row);
 
     let phase = Phase::start(&agent);
-    wait_until_written(&agent, traffic.flows).await;
+    wait_until_written(&agent, Some(traffic.flows)).await;
     rows.push(phase.end("until everything is written").row);
 
     // The same conversations again, which go through all edges in turn.
@@ -135,45 +135,57 @@ async fn measure(program: &Path) -> Run {
     let sizes: Vec<_> = sizes.map(grouped).collect();
 
     let phase = Phase::start(&agent);
-    promote_all(&client, &agent, "monitor", steady.sent).await;
+    promote_all(&client, &agent, "monitor").await;
     rows.push(phase.end("promoting all proposals").row);
     let left: Api<WorkloadNetworkPolicyProposal> = Api::all(client);
     assert_eq!(left.list_metadata(&ListParams::default()).await.unwrap().items.len(), 0);
 
-    // Counts have waited since the phase before, so they are due within the measured time.
-    let allowed = feed.open(&Traffic { external: 0, drops: 0, ..known.clone() }, 17);
-    let monitoring = steady.measure(allowed, STATUS_INTERVAL, MEASURED, "in monitor mode");
+    // A new agent has the memory of an ordinary day, without the peak of the promotion.
+    drop(agent);
+    let agent = start_agent(program, &account, &feed, &[]).await;
+    let allowed = Traffic { external: 0, drops: 0, probes: 0, ..traffic.clone() };
+    let phase = Phase::start(&agent);
+    block_in_place(|| feed.open(&allowed, 40).send(allowed.flows));
+    rows.push(phase.end("after a restart, all edges again").row);
+    wait_until_written(&agent, Some(allowed.flows)).await;
+
+    let mut steady = SteadyState { agent: &agent, sent: allowed.flows };
+    let allowed = feed.open(&Traffic { flows: u64::MAX, rate: KNOWN_RATE, ..allowed }, 42);
+    let monitoring = steady.measure(allowed, WARM_UP, MEASURED, "in monitor mode");
     rows.push(monitoring.row.clone());
 
-    // No rule allows the flows to outside addresses, or those that another policy drops.
-    let name = format!("of which {} % are violations", known.external + known.drops);
+    // No rule allows the flows to outside addresses, those from nodes, or those that another policy
+    // drops.
+    let name = format!("of which {} % have no rule", known.external + known.probes + known.drops);
     rows.push(
-        steady.measure(feed.open(&known, 30), STATUS_INTERVAL, 4 * STATUS_INTERVAL, &name).row,
+        steady.measure(feed.open(&known, 57), STATUS_INTERVAL, 4 * STATUS_INTERVAL, &name).row,
     );
-    wait_until_written(&agent, steady.sent).await;
+    wait_until_written(&agent, Some(steady.sent)).await;
     let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
         + &table("pods | workloads | edges | proposals", [sizes.join(" | ")]);
     Run { tables, learning, monitoring }
 }
 
-/// Waits until the agent has received this many flows, none less and none more, and writes no more.
-async fn wait_until_written(agent: &Agent, flows: u64) {
+/// Waits until the agent leads and writes no more, and has received exactly `flows`, if given.
+async fn wait_until_written(agent: &Agent, flows: Option<u64>) {
     let (start, mut writes) = (Instant::now(), None);
     loop {
-        let is_done = count(agent, "netenf_flows_received") == flows && agent.is_idle();
+        let is_leader = count(agent, "netenf_leader") == 1;
+        assert!(is_leader || flows.is_none(), "the agent has lost its Lease");
+        let has_all = flows.is_none_or(|flows| count(agent, "netenf_flows_received") == flows);
+        let is_done = is_leader && has_all && agent.is_idle();
         let earlier = std::mem::replace(&mut writes, is_done.then(|| agent.writes()));
         if is_done && earlier == writes {
             return;
         }
-        assert_eq!(count(agent, "netenf_leader"), 1, "the agent has lost its Lease");
         assert!(start.elapsed() < WRITING, "flows were lost, or not everything is written");
         // Each question costs the agent CPU time, so they are rare.
         sleep(Duration::from_secs(2)).await;
     }
 }
 
-/// Promotes all proposals of an agent that has received `flows`.
-async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str, flows: u64) {
+/// Promotes all proposals.
+async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str) {
     let promotion = &Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: mode}}}));
     let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
     let proposals = all.list_metadata(&ListParams::default()).await.unwrap().items;
@@ -183,7 +195,7 @@ async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str, flows: u6
         api.patch_metadata(&proposal.name_any(), &PatchParams::default(), promotion).await.unwrap();
     });
     promotions.await;
-    wait_until_written(agent, flows).await;
+    wait_until_written(agent, None).await;
 }
 
 /// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
@@ -200,14 +212,14 @@ async fn memory_of_a_rule() -> f64 {
         Cluster::start(&Agent::program(), &traffic, &["--learning-flush-interval=1s"]).await;
     let (mut flows, learned) = (feed.open(&traffic, 0), traffic.flows - KNOWN_RATE);
     block_in_place(|| flows.send(learned));
-    wait_until_written(&agent, learned).await;
+    wait_until_written(&agent, Some(learned)).await;
     let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
     let proposals = all.list(&ListParams::default()).await.unwrap().into_iter();
     let rules: usize = proposals.map(|proposal| proposal.status.unwrap().rules.len()).sum();
     let before = Usage::of(agent.id()).memory;
-    promote_all(&client, &agent, "protect", learned).await;
+    promote_all(&client, &agent, "protect").await;
     block_in_place(|| flows.send(KNOWN_RATE));
-    wait_until_written(&agent, traffic.flows).await;
+    wait_until_written(&agent, Some(traffic.flows)).await;
     let native: Api<NetworkPolicy> = Api::all(client);
     let protected = native.list_metadata(&ListParams::default()).await.unwrap().items.len();
     assert!(protected >= traffic.workloads, "only {protected} policies protect");

@@ -52,6 +52,7 @@ fn set(traffic: &mut Traffic, option: &str, number: u64) -> anyhow::Result<()> {
         "--dns" => traffic.dns = number,
         "--external" => traffic.external = number,
         "--drops" => traffic.drops = number,
+        "--probes" => traffic.probes = number,
         _ => return Err(usage(traffic)),
     }
     Ok(())

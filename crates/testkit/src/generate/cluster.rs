@@ -127,9 +127,9 @@ impl Traffic {
         if self.edges == 0 || self.edges > pairs {
             return Err(format!("needs 1 to {pairs} edges for {} workloads", self.workloads));
         }
-        if self.dns + self.external + self.drops > 90 || self.replies > 75 {
-            return Err("the shares leave too little: at most 90 per cent for dns, external and \
-                        drops together, and 75 per cent replies"
+        if self.dns + self.external + self.drops + self.probes > 95 || self.replies > 75 {
+            return Err("the shares leave too little: at most 95 per cent for dns, external, \
+                        drops and probes together, and 75 per cent replies"
                 .to_owned());
         }
         Ok(())

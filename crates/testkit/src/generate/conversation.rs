@@ -8,8 +8,6 @@ use super::random::Random;
 const DENIED_PAIRS: usize = 256;
 /// The port of denied connections.
 const DENIED_PORT: u16 = 2379;
-/// The share of probes by the kubelet, in per cent of the flows.
-const PROBES: u64 = 5;
 
 /// One connection, or one DNS query with its answer.
 #[derive(Debug, Clone)]
@@ -131,11 +129,11 @@ impl Side {
 
 impl<'a> Planner<'a> {
     pub(super) fn new(traffic: &Traffic, cluster: &'a Cluster, mut random: Random) -> Self {
-        let internal = 100 - PROBES - traffic.dns - traffic.external - traffic.drops;
+        let internal = 100 - traffic.probes - traffic.dns - traffic.external - traffic.drops;
         let kinds = [
             (Kind::Internal, internal, 0),
             (Kind::External, traffic.external, 0),
-            (Kind::Probe, PROBES, 0),
+            (Kind::Probe, traffic.probes, 0),
             (Kind::Dns, traffic.dns, 0),
             (Kind::Denied, traffic.drops, 0),
         ];
