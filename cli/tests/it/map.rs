@@ -274,8 +274,10 @@ fn a_map_without_workloads_says_so(#[values("html", "svg", "mermaid", "dot")] fo
 fn a_crowded_picture_keeps_its_ports() {
     let environment = Environment::new();
     environment.write("app.json", thirty_workloads());
-    let ports = environment.run_ok("map -f app.json -o svg").matches(">8080<").count();
-    assert!(ports > 24, "{ports} ports; a page leaves them out above 24 lines");
+    let picture = environment.run_ok("map -f app.json -o svg");
+    assert_eq!(picture.matches("<g class=\"edge ").count(), 28);
+    // One port is left out, because it would cover something else.
+    assert_eq!(picture.matches(">8080<").count(), 27);
 }
 
 #[test]

@@ -43,8 +43,15 @@ pub(crate) fn definitions() -> String {
     )
 }
 
+/// A part of the map as SVG.
+pub(crate) struct Drawing {
+    pub(crate) svg: String,
+    /// Whether there are too many edges to draw them all.
+    pub(crate) omits_edges: bool,
+}
+
 /// The frames, then the edges, then the nodes and cards. `is_page` adds what the script needs.
-pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> String {
+pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> Drawing {
     let mut problems = vec![0; layout.groups.len()];
     for edge in overview.edges.iter().filter(|edge| edge.state.is_problem()) {
         let [from, to] =
@@ -79,17 +86,15 @@ pub(crate) fn scene(overview: &Overview, layout: &Layout, is_page: bool) -> Stri
         }
         contents.push_str("</g>\n");
     }
-    // A page shows the ports of the chosen workload. In a picture, nothing can be chosen.
-    let max_labeled = if is_page { MAX_UNCROWDED_LINES } else { usize::MAX };
-    format!(
-        "<g id=\"frames\">\n{frames}</g>\n<g id=\"edges\">\n{}</g>\n<g id=\"nodes\">\n{contents}</g>\n",
-        lines(overview, layout, max_labeled).0
-    )
+    let Drawing { svg: edges, omits_edges } = lines(overview, layout, is_page);
+    let svg = format!(
+        "<g id=\"frames\">\n{frames}</g>\n<g id=\"edges\">\n{edges}</g>\n<g id=\"nodes\">\n{contents}</g>\n"
+    );
+    Drawing { svg, omits_edges }
 }
 
-/// The edges that are drawn at first, and whether some are left out. More than `max_labeled` lines get
-/// no ports.
-pub(crate) fn lines(overview: &Overview, layout: &Layout, max_labeled: usize) -> (String, bool) {
+/// The edges that are drawn at first.
+fn lines(overview: &Overview, layout: &Layout, is_page: bool) -> Drawing {
     let mut routed = Vec::new();
     let is_folded =
         |node: usize| layout.places[node].is_some_and(|(group, _)| layout.groups[group].is_folded);
@@ -118,7 +123,8 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout, max_labeled: usize) ->
     if curves.len() > MAX_LINES {
         curves.clear();
     }
-    let is_crowded = routed.len() + curves.len() > max_labeled;
+    // A page shows the ports of the chosen workload. In a picture, nothing can be chosen.
+    let is_crowded = is_page && routed.len() + curves.len() > MAX_UNCROWDED_LINES;
     let mut text = String::new();
     for (edge, route, origin) in routed {
         let label = if is_crowded { sign(edge.state).trim().to_owned() } else { edge_label(edge) };
@@ -136,7 +142,7 @@ pub(crate) fn lines(overview: &Overview, layout: &Layout, max_labeled: usize) ->
         };
         line(*state, &curve(*from, *to), &label, (0, 0))
     }));
-    (text, curves.len() < all)
+    Drawing { svg: text, omits_edges: curves.len() < all }
 }
 
 /// An icon with its word.

@@ -71,7 +71,7 @@ pub fn html(overview: &Overview) -> String {
         summary = xml(&wording::summary(overview)),
         unread = unread(overview),
         definitions = drawing::definitions(),
-        scene = drawing::scene(overview, &layout, true),
+        scene = drawing::scene(overview, &layout, true).svg,
         legend = legend(overview),
     )
 }

@@ -21,7 +21,8 @@ pub fn svg(overview: &Overview) -> String {
     if overview.nodes.is_empty() {
         notes.push(("name", EMPTY.to_owned()));
     }
-    if drawing::lines(overview, &layout, 0).1 {
+    let scene = drawing::scene(overview, &layout, false);
+    if scene.omits_edges {
         notes.push((
             "muted small",
             "There are too many edges to draw them all; map one namespace with -n, or use -o html."
@@ -54,7 +55,7 @@ pub fn svg(overview: &Overview) -> String {
         xml(&notes[0].1),
         style::with_colors(style::DRAWING).replace('>', "&gt;"),
         drawing::definitions(),
-        drawing::scene(overview, &layout, false),
+        scene.svg,
     )
 }
 

@@ -57,18 +57,19 @@ fn fitting_columns(
     rows: &[Vec<Cow<'_, str>>],
     available: u16,
 ) -> (Vec<usize>, Vec<u16>) {
-    let widest = |column: &usize| {
-        let title = columns.titles[*column].len();
-        cells(rows.iter().map(|row| width(&row[*column])).fold(title, usize::max)).min(available)
+    let widest = |(column, title): (usize, &&str)| {
+        cells(rows.iter().map(|row| width(&row[column])).fold(title.len(), usize::max))
+            .min(available)
     };
+    let widest: Vec<u16> = columns.titles.iter().enumerate().map(widest).collect();
     let mut shown: Vec<usize> = (0..columns.titles.len()).collect();
     for title in columns.optional {
-        let needed: Vec<u16> = shown.iter().map(|column| widest(column).min(LONG_CELL)).collect();
+        let needed: Vec<u16> = shown.iter().map(|column| widest[*column].min(LONG_CELL)).collect();
         if total_width(&needed) > available {
             shown.retain(|column| columns.titles[*column] != *title);
         }
     }
-    let mut widths: Vec<u16> = shown.iter().map(widest).collect();
+    let mut widths: Vec<u16> = shown.iter().map(|column| widest[*column]).collect();
     shrink(&mut widths, available);
     (shown, widths)
 }
