@@ -3,6 +3,7 @@
 pub(crate) mod agent_status;
 pub(crate) mod cluster_state;
 pub(crate) mod connections;
+pub(crate) mod denial_reports;
 pub(crate) mod derivation;
 pub(crate) mod direct_flows;
 pub(crate) mod drops;

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_api::Direction;
-use netenf_proposals::lifecycle::{Resource, rules_with_evidence};
+use netenf_policy::ExtendedTarget;
+use netenf_proposals::lifecycle::{AllowedPeer, Resource, rules_with_evidence};
 use netenf_proposals::text::{PeerNames, port_text};
 use netenf_workflow::{AllowBy, ConnectionRef, Level, StoreView as _};
 
@@ -138,7 +139,15 @@ fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
             Direction::Ingress => "from",
             Direction::Egress => "to",
         };
-        let (peer, port) = (names.get(&rule.peer), port_text(rule.port.as_ref()));
+        let peer = match &rule.peer {
+            AllowedPeer::Extended(ExtendedTarget::Name(_) | ExtendedTarget::RemotePods(_)) => {
+                names.get(&rule.peer)
+            }
+            // A sentence reads better with "the nodes" than with a table's "entity/nodes".
+            AllowedPeer::Extended(entity) => entity.to_string(),
+            other => names.get(other),
+        };
+        let port = port_text(rule.port.as_ref());
         added.push(format!("{preposition} {peer} on {port}"));
     }
     if added.is_empty() {

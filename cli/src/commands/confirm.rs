@@ -12,8 +12,8 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::wiring::StateArgs;
-use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::connections::Undecided;
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::namespace_report::print_checks;
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
@@ -80,7 +80,7 @@ fn confirm_namespace(
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
     let wait = time_to_wait(global, &session, namespace, args.wait);
     let is_written = !plan.operations.is_empty() && args.dry_run.mode.is_none();
-    if is_written && warn_unseen_denials(global) {
+    if is_written && DenialReports::check(global) == DenialReports::Never {
         // No report of a blocked connection can arrive, so there is nothing to wait for.
         return session.execute_for_namespace(namespace, plan);
     }

@@ -4,7 +4,9 @@ use clap::ValueEnum;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
 use netenf_api::{Mode, Provenance, RuleEvidence};
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{State, end_of_trial, has_time_limit, rules_with_evidence};
+use netenf_proposals::lifecycle::{
+    MatchedEvidence, State, end_of_trial, has_time_limit, rules_with_evidence,
+};
 use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_store::{Resource, Stored};
 use serde::Serialize;
@@ -235,9 +237,10 @@ fn row(object: &Resource) -> Vec<String> {
         };
         if State::of(object) == State::Learning { rules.iter().filter(recent).count() } else { 0 }
     });
-    // A policy that a person has written has rules before it has evidence for them.
+    // A rule that a person has written has no evidence.
+    let written = rules_with_evidence(object);
     let rule_count =
-        if object.evidence().is_empty() { rules_with_evidence(object).len() } else { rules.len() };
+        rules.len() + written.iter().filter(|rule| rule.evidence == MatchedEvidence::None).count();
     vec![
         object.key().name,
         State::of(object).as_str().to_owned(),

@@ -71,11 +71,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     global.reporter.send(std::mem::take(&mut plan.notes));
     for after in plan.objects() {
         let Some(before) = session.find(&after.key()) else { continue };
-        print(&escaped(&format!(
-            "{}\n{}",
-            after.key(),
-            output::spec_difference(&before.object, after)?
-        )))?;
+        print(&escaped(&output::spec_difference(&before.object, after)?))?;
     }
     print(&preflight_summary::text(&plan.checks, ""))?;
     plan.follow_ups.extend(plan.failures_by_cause());

@@ -14,6 +14,7 @@ use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, OrTemplate, Sorted, escaped, print, report};
+use crate::wiring::agent_status::uncovered_line;
 use crate::wiring::learned_state::{Dropped, LearnedState, Unassigned};
 use crate::wiring::recording_report::FunnelJson;
 use crate::wiring::session::Session;
@@ -173,7 +174,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
     }
     lines.push(format!("received    {}", funnel.received));
     lines.push(format!("learned     {}", funnel.learned));
-    lines.push(format!("uncovered   {} (seen, but without a rule)", funnel.uncovered));
+    lines.push(uncovered_line(funnel.uncovered));
     lines.push(format!("violations  {}", funnel.violations));
     lines.push(format!("errors      {}", funnel.errors));
     lines.push(format!(

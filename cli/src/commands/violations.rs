@@ -17,7 +17,7 @@ use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, OrTemplate, escaped, pluralize, print, report, report_advice};
-use crate::wiring::agent_status::warn_unseen_denials;
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::drops;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
@@ -122,7 +122,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let last = violation.last_seen.0.as_nanosecond();
         since.is_none_or(|since| last >= i128::from(since.0))
     };
-    warn_unseen_denials(global);
+    DenialReports::check(global);
     let source = args.direct_source(global)?;
     let is_watched = |drop: &Violation| {
         endpoints.matches_violation(drop, None) && is_recent(drop) && args.selects_denial(drop, &[])

@@ -68,9 +68,10 @@ pub(crate) fn yaml_value(value: &impl Serialize) -> Result<String, CommandError>
     Ok(if text.ends_with('\n') { text } else { text + "\n" })
 }
 
-/// The change of a spec as a unified diff.
+/// The name of an object, and the change of its spec as a unified diff; empty if there is none.
 pub(crate) fn spec_difference(before: &Resource, after: &Resource) -> Result<String, CommandError> {
     let spec = |object| yaml_value(&serde_json::json!(object)["spec"]);
-    let (before, after) = (spec(before)?, spec(after)?);
-    Ok(similar::TextDiff::from_lines(&before, &after).unified_diff().to_string())
+    let (old, new) = (spec(before)?, spec(after)?);
+    let lines = similar::TextDiff::from_lines(&old, &new).unified_diff().to_string();
+    Ok(if lines.is_empty() { lines } else { format!("{}\n{lines}", after.key()) })
 }

@@ -19,9 +19,10 @@ pub(crate) struct PortsJson {
     all_pods: Option<bool>,
 }
 
-/// The allowed ports as text; those between only some pods are last: `80/TCP,443/TCP (some pods)`.
+/// The allowed ports as text; those between only some pods are last:
+/// `80/TCP,443/TCP (only for some pods)`.
 pub(crate) fn ports_text(allowed: &AllowedTransports) -> String {
-    with_remark(allowed, "some pods")
+    with_remark(allowed, "only for some pods")
 }
 
 /// The same for the ports that `source` may use. A node may always reach its own pods.

@@ -9,9 +9,7 @@ use netenf_client::{ClientError, Connection, Leader};
 use netenf_objects::Plugin;
 use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
 use netenf_proto::netenf::v1;
-use netenf_workflow::Level;
 use serde::Serialize;
 
 use super::live_flows;
@@ -69,27 +67,14 @@ pub(crate) struct Outcomes {
     skipped: BTreeMap<String, u64>,
 }
 
-/// Warns if the source of flows may not show what protect mode blocks. No violations would otherwise
-/// look like no harm. Returns whether it is certain that the source does not.
-pub(crate) fn warn_unseen_denials(global: &GlobalArgs) -> bool {
-    let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
-    if source.is_none_or(|source| source.provider != "node") {
-        return false;
-    }
-    // A user who may not forward a port cannot ask whether the node agents enforce.
-    let status = live_flows::agent(global).ok().and_then(|agent| agent.status().ok());
-    let text = match &status {
-        Some(status) if status.enforcer == Plugin::NODE_AGENT.title => return false,
-        Some(_) => {
-            "blocked connections cannot be listed on this cluster: node agents do not see what protect mode blocks"
-        }
-        None => "node agents do not see what protect mode blocks, unless they enforce the policies",
-    };
-    global.reporter.send([Level::Warning.message(text).with_hint(advice![
-        "test your application; to open a connection, run ",
-        Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"])
-    ])]);
-    status.is_some()
+/// Whether the node agents enforce the policies.
+pub(super) fn nodes_enforce(status: &v1::StatusResponse) -> bool {
+    status.enforcer == Plugin::NODE_AGENT.title
+}
+
+/// The line of a status with the number of uncovered flows.
+pub(crate) fn uncovered_line(flows: u64) -> String {
+    format!("uncovered   {flows} (seen, but without a rule)")
 }
 
 // === impl AgentStatus ===
@@ -130,11 +115,11 @@ impl AgentStatus {
 
     /// Which extended rules are enforced, as far as the source and the agent's answer show it.
     pub(crate) fn extended_support(&self) -> Option<ExtendedSupport> {
-        let nodes_enforce =
-            self.answer.as_ref().is_ok_and(|answer| answer.enforcer == Plugin::NODE_AGENT.title);
         match self.flows.as_ref()?.source.provider.as_str() {
             "cilium" => Some(ExtendedSupport::Cilium),
-            _ => nodes_enforce.then_some(ExtendedSupport::NodeAgent),
+            _ => {
+                self.answer.as_ref().is_ok_and(nodes_enforce).then_some(ExtendedSupport::NodeAgent)
+            }
         }
     }
 
@@ -286,7 +271,7 @@ impl Outcomes {
     fn lines(&self) -> Vec<String> {
         let mut lines = vec![
             format!("learned     {}", self.learned),
-            format!("uncovered   {} (seen, but without a rule)", self.uncovered),
+            uncovered_line(self.uncovered),
             format!("violations  {}", self.violations),
             format!("skipped     {}", self.skipped.values().copied().fold(0, u64::saturating_add)),
         ];

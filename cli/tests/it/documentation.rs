@@ -154,7 +154,9 @@ fn explains_every_skip_reason() {
     let words =
         std::fs::read_to_string(repository().join("cli/src/output/skip_reason.rs")).unwrap();
     for reason in &skipped {
-        assert!(words.contains(&format!("(\"{reason}\", ")), "{reason} has no plain words");
+        let (_, rest) = words.split_once(&format!("(\"{reason}\", \"")).expect(reason);
+        let plain = rest.split('"').next().unwrap();
+        assert!(text.contains(plain), "the page lacks the words of {reason}: {plain}");
     }
     let uncovered: Vec<String> =
         netenf_api::UncoveredReason::ALL.iter().map(ToString::to_string).collect();

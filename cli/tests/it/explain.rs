@@ -159,7 +159,7 @@ fn shows_that_only_some_pods_are_isolated() {
     ingress  some pods isolated by NetworkPolicy shop/first: denied unless a rule allows it
       deny   all pods in all namespaces   on every port   ClusterNetworkPolicy last rule 0, Baseline tier
       effect:
-        from   world(0.0.0.0/0)   everything (some pods)
+        from   world(0.0.0.0/0)   everything (only for some pods)
     egress  not isolated: allowed unless a rule denies it
       effect:
         to   world(0.0.0.0/0)   everything
@@ -171,10 +171,10 @@ fn shows_that_only_some_pods_are_isolated() {
     ingress  isolated by NetworkPolicy shop/first: denied unless a rule allows it
       deny   all pods in all namespaces   on every port   ClusterNetworkPolicy last rule 0, Baseline tier   (no effect: isolated)
       effect:
-        from   shop/statefulset/db   everything (some pods)
+        from   shop/statefulset/db   everything (only for some pods)
     egress  not isolated: allowed unless a rule denies it
       effect:
-        to   shop/statefulset/db   everything (some pods)
+        to   shop/statefulset/db   everything (only for some pods)
         to   world(0.0.0.0/0)      everything
     ");
 }

@@ -253,7 +253,9 @@ fn a_violation_with_a_node_gets_an_entity_on_cilium() {
     let all = violations(&environment);
     for kind in ["ApiServer", "Node", "Remote"] {
         let violation = all.iter().find(|violation| violation["dest"]["kind"] == kind).unwrap();
-        environment.run_ok(&format!("allow {} --dir policies", violation["id"].as_str().unwrap()));
+        let id = violation["id"].as_str().unwrap();
+        let run = environment.run(&format!("allow {id} --dir policies"));
+        assert!(run.stderr.contains("new rules") && !run.stderr.contains("entity/"), "{run}");
     }
     let spec = get(&environment, EGRESS)["spec"].take();
     assert_eq!(spec["extendedRules"].as_array().unwrap().len(), 4, "{spec}");

@@ -42,6 +42,21 @@ fn learning_does_not_restore_a_removed_rule() {
 }
 
 #[test]
+fn get_counts_a_written_rule_beside_the_learned_ones() {
+    let environment = Environment::with_proposals();
+    let count = || {
+        let table = environment.run_ok("get deployment-web-egress -n shop --dir policies");
+        table.lines().nth(1).unwrap().split_whitespace().nth(2).unwrap().to_owned()
+    };
+    assert_eq!(count(), "3");
+    edit(&environment, |proposal| {
+        let rule = json!({"to": [{"ipBlock": {"cidr": "192.0.2.0/24"}}], "ports": [{"port": 25}]});
+        proposal["spec"]["kubernetes"]["egress"].as_array_mut().unwrap().push(rule);
+    });
+    assert_eq!(count(), "4");
+}
+
+#[test]
 fn learning_does_not_restore_a_removed_port_range() {
     let environment = Environment::new();
     environment.write("flows.jsonl", recording::with_many_ports());

@@ -252,7 +252,8 @@ fn an_address_of_the_cluster_is_no_outside_server(#[case] address: &str, #[case]
     );
     let ends = format!("--from deploy/worker --to {address} -n shop --dir policies");
     let run = environment.run(&format!("allow {ends}"));
-    assert!(run.stderr.contains(&format!(" call {name} ")), "{run}");
+    let sentence = format!("the new rules let shop/deployment/worker call {name} on ");
+    assert!(run.stderr.contains(&sentence), "{run}");
     let run =
         environment.run(&format!("check {ends} --assume-protect --cluster-state state.gz -o json"));
     assert_eq!(run.stdout.parse::<Value>().unwrap()["egress"]["verdict"], "allow", "{run}");

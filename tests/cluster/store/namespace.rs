@@ -36,7 +36,8 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     let id = undecided(user, "shop/deployment/cache", "6379/TCP");
     user.expect(PROTECT, 1, &format!("kubectl netenf allow {id} -n shop"));
     assert_eq!(shop.kubectl.run("get networkpolicies -o name"), "");
-    user.expect(&format!("allow {id}"), 0, " call shop/deployment/cache on 6379/TCP");
+    let allowed = "the new rules let shop/deployment/web call shop/deployment/cache on 6379/TCP";
+    user.expect(&format!("allow {id}"), 0, allowed);
     user.expect(PROTECT, 0, "and then run kubectl netenf confirm namespace/shop");
     assert_eq!(shop.kubectl.run("get networkpolicies -o name").lines().count(), 8);
     user.run("check --from deployment/web --to deployment/cache:6379");

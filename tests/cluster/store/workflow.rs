@@ -129,8 +129,14 @@ fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
 
     user.run(PROTECT);
     agent.stop();
-    let hint = format!("end that now with kubectl delete networkpolicy {NAME} -n shop");
-    user.expect("demote deployment/web --timeout 1s", 3, &hint);
+    let delete = "delete networkpolicy -l networkenforcer.kubewarden.io/managed";
+    let hints = format!(
+        "end that now with kubectl delete networkpolicy {NAME} -n shop\n\
+         hint: to end all of netenf's policies there, run kubectl {delete} -n shop"
+    );
+    user.expect("demote deployment/web --timeout 1s", 3, &hints);
+    kubectl.run(delete);
+    assert!(kubectl.get(NATIVE).is_none());
 }
 
 #[test]

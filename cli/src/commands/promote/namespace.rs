@@ -248,6 +248,8 @@ fn with_same_flags(args: &Args, mut command: Command) -> Command {
 }
 
 fn time_after(seconds: i64) -> String {
-    let time = clock::now().checked_add(jiff::SignedDuration::from_secs(seconds));
+    // Rounded up to a minute, or each command would name another second.
+    let minute = clock::now().as_second().saturating_add(seconds) / 60 + 1;
+    let time = jiff::Timestamp::from_second(minute.saturating_mul(60));
     output::format_time(time.unwrap_or(jiff::Timestamp::MAX))
 }

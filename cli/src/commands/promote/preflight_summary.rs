@@ -37,9 +37,13 @@ pub(crate) fn text(checks: &[(ResourceKey, Vec<Check>)], remark: &str) -> String
     groups.sort_by_key(|group| {
         (order.iter().position(|result| *result == group.check.result), group.check.name)
     });
-    let mut lines: Vec<String> = passed_line(passed, checks, remark).into_iter().collect();
+    let mut lines = Vec::new();
+    if passed > 0 {
+        let total = pluralize(checks.iter().map(|(_, checks)| checks.len()).sum(), "check");
+        lines.push(heading(CheckResult::Pass, "pass", &format!("{passed} of {total}{remark}")));
+    }
     for (position, Group { check, policies }) in groups.iter().enumerate() {
-        lines.push(heading(check, &check.message));
+        lines.push(heading(check.result, check.result_word(), &check.message));
         lines.push(indented(&format!("in {}", policies.join(", "))));
         lines.extend(check.details.iter().map(|detail| indented(&format!("- {detail}"))));
         let is_repeated =
@@ -60,21 +64,9 @@ fn is_alike(shown: &Check, other: &Check) -> bool {
             && (other.name, other.result, words(other)) == (shown.name, shown.result, words(shown)))
 }
 
-fn passed_line(
-    passed: usize,
-    checks: &[(ResourceKey, Vec<Check>)],
-    remark: &str,
-) -> Option<String> {
-    let total = checks.iter().map(|(_, checks)| checks.len()).sum();
-    let counts = format!("{passed} of {}", pluralize(total, "check"));
-    let line = format!("{counts}{remark}");
-    let mut all = checks.iter().flat_map(|(_, checks)| checks);
-    Some(heading(all.find(|check| check.result == CheckResult::Pass)?, &line))
-}
-
-fn heading(check: &Check, message: &str) -> String {
+fn heading(result: CheckResult, word: &str, message: &str) -> String {
     let indent = "PREFLIGHT  ".len() + RESULT_WIDTH + 2;
-    format!("PREFLIGHT  {}  {}", result_text(check, RESULT_WIDTH), fitted(message, indent))
+    format!("PREFLIGHT  {}  {}", result_text(result, word, RESULT_WIDTH), fitted(message, indent))
 }
 
 fn indented(text: &str) -> String {

@@ -83,19 +83,19 @@ fn result_name(result: CheckResult) -> &'static str {
     }
 }
 
-/// The result of a check as a word in its colour, filled to `width`.
-pub(super) fn result_text(check: &Check, width: usize) -> String {
-    let color = match check.result {
+/// The word for a result in its colour, filled to `width`.
+pub(super) fn result_text(result: CheckResult, word: &str, width: usize) -> String {
+    let color = match result {
         CheckResult::Pass => 32,
         CheckResult::Warn | CheckResult::Accepted => 33,
         CheckResult::Fail => 31,
     };
-    colored(color, &format!("{:<width$}", check.result_word()))
+    colored(color, &format!("{word:<width$}"))
 }
 
 /// Formats a check of the preflight: its message, its result, and a hint unless it is accepted.
 fn line(name: &str, item: &Check, width: usize) -> String {
-    let result = result_text(item, 0);
+    let result = result_text(item.result, item.result_word(), 0);
     let hint = item
         .hint
         .as_ref()

@@ -16,14 +16,14 @@ fn tcp(ports: &[u16]) -> TransportSet {
 #[case::nothing(tcp(&[]), tcp(&[]), "nothing", json!([]))]
 #[case::between_all(tcp(&[80]), tcp(&[80]), "80/TCP", json!([{"protocol": "TCP", "port": 80}]))]
 #[case::between_some(
-    tcp(&[80]), tcp(&[]), "80/TCP (some pods)", json!([{"protocol": "TCP", "port": 80, "allPods": false}])
+    tcp(&[80]), tcp(&[]), "80/TCP (only for some pods)", json!([{"protocol": "TCP", "port": 80, "allPods": false}])
 )]
 #[case::more_between_some(
-    tcp(&[80, 443]), tcp(&[80]), "80/TCP,443/TCP (some pods)",
+    tcp(&[80, 443]), tcp(&[80]), "80/TCP,443/TCP (only for some pods)",
     json!([{"protocol": "TCP", "port": 80}, {"protocol": "TCP", "port": 443, "allPods": false}])
 )]
 #[case::everything_between_some(
-    TransportSet::all(), tcp(&[]), "everything (some pods)",
+    TransportSet::all(), tcp(&[]), "everything (only for some pods)",
     json!([
         {"protocol": "TCP", "allPods": false}, {"protocol": "UDP", "allPods": false},
         {"protocol": "SCTP", "allPods": false}, {"protocol": "Other", "allPods": false},
@@ -44,5 +44,5 @@ fn a_range_of_some_pods_is_not_split_at_the_ports_of_all() {
     let mut every_port = TransportSet::default();
     every_port.insert(Protocol::Tcp, 1..=u16::MAX);
     let allowed = AllowedTransports { any_pair: every_port, every_pair: tcp(&[5432]) };
-    assert_eq!(ports_text(&allowed), "5432/TCP,all-TCP (some pods)");
+    assert_eq!(ports_text(&allowed), "5432/TCP,all-TCP (only for some pods)");
 }

@@ -18,8 +18,8 @@ use super::Session;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::StateArgs;
-use crate::wiring::agent_status::warn_unseen_denials;
 use crate::wiring::cluster_state::{into_index, read_index, request};
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::learned_state::{LearnedState, StateFiles};
 use crate::wiring::remembered_objects;
 
@@ -123,7 +123,7 @@ impl Session {
         global: &GlobalArgs,
     ) -> Result<RecordedTraffic, CommandError> {
         let traffic = self.expected_traffic(state, global)?;
-        warn_unseen_denials(global);
+        DenialReports::check(global);
         Ok(traffic)
     }
 
