@@ -255,6 +255,7 @@ fn a_violation_with_a_node_gets_an_entity_on_cilium() {
         let violation = all.iter().find(|violation| violation["dest"]["kind"] == kind).unwrap();
         let id = violation["id"].as_str().unwrap();
         let run = environment.run(&format!("allow {id} --dir policies"));
+        assert_eq!(run.code, 0, "{run}");
         assert!(run.stderr.contains("new rules") && !run.stderr.contains("entity/"), "{run}");
     }
     let spec = get(&environment, EGRESS)["spec"].take();
