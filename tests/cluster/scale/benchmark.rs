@@ -135,7 +135,10 @@ async fn measure(program: &Path) -> Run {
     let sizes: Vec<_> = sizes.map(grouped).collect();
 
     let phase = Phase::start(&agent);
-    promote_all(&client, &agent, "monitor").await;
+    promote_all(&client, "monitor").await;
+    // An earlier release can lose its Lease here, and then begins a new term.
+    wait_until_written(&agent, if program == Agent::program() { Some(steady.sent) } else { None })
+        .await;
     rows.push(phase.end("promoting all proposals").row);
     let left: Api<WorkloadNetworkPolicyProposal> = Api::all(client);
     assert_eq!(left.list_metadata(&ListParams::default()).await.unwrap().items.len(), 0);
@@ -166,7 +169,8 @@ async fn measure(program: &Path) -> Run {
     Run { tables, learning, monitoring }
 }
 
-/// Waits until the agent leads and writes no more, and has received exactly `flows`, if given.
+/// Waits until the agent leads and writes no more. If `flows` is given, it must have received exactly
+/// those, and must not lose its Lease.
 async fn wait_until_written(agent: &Agent, flows: Option<u64>) {
     let (start, mut writes) = (Instant::now(), None);
     loop {
@@ -185,7 +189,7 @@ async fn wait_until_written(agent: &Agent, flows: Option<u64>) {
 }
 
 /// Promotes all proposals.
-async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str) {
+async fn promote_all(client: &kube::Client, mode: &str) {
     let promotion = &Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: mode}}}));
     let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
     let proposals = all.list_metadata(&ListParams::default()).await.unwrap().items;
@@ -195,7 +199,6 @@ async fn promote_all(client: &kube::Client, agent: &Agent, mode: &str) {
         api.patch_metadata(&proposal.name_any(), &PatchParams::default(), promotion).await.unwrap();
     });
     promotions.await;
-    wait_until_written(agent, None).await;
 }
 
 /// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
@@ -217,7 +220,8 @@ async fn memory_of_a_rule() -> f64 {
     let proposals = all.list(&ListParams::default()).await.unwrap().into_iter();
     let rules: usize = proposals.map(|proposal| proposal.status.unwrap().rules.len()).sum();
     let before = Usage::of(agent.id()).memory;
-    promote_all(&client, &agent, "protect").await;
+    promote_all(&client, "protect").await;
+    wait_until_written(&agent, Some(learned)).await;
     block_in_place(|| flows.send(KNOWN_RATE));
     wait_until_written(&agent, Some(traffic.flows)).await;
     let native: Api<NetworkPolicy> = Api::all(client);
