@@ -26,6 +26,7 @@ use crate::wiring::live_flows;
 use crate::wiring::recording::{Period, ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::session::{self, Contents, LearnOptions, LearnTotals, Session};
+use crate::wiring::uncovered::UncoveredConnections;
 
 mod cluster;
 mod direct;
@@ -228,13 +229,13 @@ fn learn(
         }
         None => {
             let last = proposals.window().map(|(_, last)| last);
-            args.print_proposals(proposals.by_ref(), last, namespaced)?;
+            let uncovered = args.print_proposals(proposals.by_ref(), last, namespaced)?;
             let outcome = proposals.finish();
             if args.output == Some(Format::Json) {
                 print(&output::json(&recording_report::funnel_json(&outcome.funnel))?)?;
             }
-            let (proposals, uncovered) = (outcome.proposal_count, outcome.uncovered_count);
-            (outcome, LearnTotals { proposals, policies: 0, uncovered }, None, false)
+            let totals = LearnTotals { proposals: outcome.proposal_count, policies: 0, uncovered };
+            (outcome, totals, None, false)
         }
     };
     recording_report::report_funnel(&outcome.funnel, &summary);
@@ -373,17 +374,29 @@ impl Args {
         Ok(())
     }
 
-    /// Prints the proposals one by one, without keeping them in memory.
+    /// Prints the proposals one by one, without keeping them in memory. Returns the number of their
+    /// uncovered connections.
     fn print_proposals(
         &self,
         proposals: impl Iterator<Item = Proposal>,
         last: Option<Timestamp>,
         namespaced: bool,
-    ) -> Result<(), CommandError> {
-        let objects = |proposal| Resource::from(render::proposal(&proposal, last));
+    ) -> Result<usize, CommandError> {
+        let mut uncovered = UncoveredConnections::default();
+        let objects = |proposal: Proposal| {
+            let object = Resource::from(render::proposal(&proposal, last));
+            uncovered.add(&object, object.uncovered());
+            object
+        };
         let mut printer = BufferedPrinter::default();
         match self.output {
-            Some(Format::Json) => proposals.for_each(drop),
+            // This format has no proposals, so only those with something to count are rendered.
+            Some(Format::Json) => {
+                proposals
+                    .filter(|proposal| !proposal.uncovered.is_empty())
+                    .map(objects)
+                    .for_each(drop);
+            }
             Some(Format::Name) => {
                 for object in proposals.map(objects) {
                     printer.add(&(output::object_name(&object.key(), namespaced) + "\n"))?;
@@ -398,7 +411,8 @@ impl Args {
                 }
             }
         }
-        printer.finish()
+        printer.finish()?;
+        Ok(uncovered.count())
     }
 
     /// Formats the changes that were made in the folder.
@@ -447,7 +461,7 @@ fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
     }
 }
 
-/// Reports how many proposals, policies and uncovered items the recording affects. `whereabouts`
+/// Reports how many proposals, policies and uncovered connections the recording affects. `whereabouts`
 /// says where the flows are that were counted as uncovered, in case no item lists them.
 fn report_totals(totals: LearnTotals, whereabouts: Option<&str>) {
     let mut parts = vec![output::pluralize(totals.proposals, "proposal")];

@@ -24,6 +24,7 @@ use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
+use crate::wiring::uncovered::UncoveredConnections;
 use crate::wiring::watch::WatchArgs;
 
 mod agent_drops;
@@ -189,6 +190,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         } else {
             args.no_violations_message(global, &search.objects)
         });
+        if !has_violations && !args.recording.is_given() {
+            report_uncovered(&search.objects);
+        }
     }
     if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
         report("warning: no policy is selected, so --exit-code checks nothing");
@@ -385,6 +389,21 @@ impl Args {
                 .map(|entry| output::violation_name(&entry.violation.id) + "\n")
                 .collect(),
         })
+    }
+}
+
+/// Reports the connections that the policies have taken over from their proposals without a rule.
+/// They are no violations until they are seen again, but protect mode blocks them too.
+fn report_uncovered(objects: &[&Stored]) {
+    let objects = objects.iter().map(|stored| &stored.object);
+    let policies = objects.filter(|object| object.as_policy().is_some());
+    let count = UncoveredConnections::of(policies).count();
+    if count > 0 {
+        let connections = pluralize(count, "earlier connection");
+        report_advice(advice![
+            format!("note: the policies have no rule for {connections}; see "),
+            Subcommand::Diff
+        ]);
     }
 }
 

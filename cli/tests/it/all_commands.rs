@@ -256,7 +256,7 @@ fn uses_the_readable_part_of_the_cluster_state() {
     warning: state/a.yaml, line 3: mismatched bracket '[' closed by '}'
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 uncovered connections
+    6 proposals, 3 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");

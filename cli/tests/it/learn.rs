@@ -165,7 +165,7 @@ fn lists_the_changes_in_a_folder() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 uncovered connections
+    6 proposals, 3 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");
@@ -208,7 +208,7 @@ fn learning_again_adds_counts_until_fresh() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 uncovered connections
+    6 proposals, 3 uncovered connections
     warning: flows from 2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z were learned before; if these are the same, they are counted twice (--fresh starts over)
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
@@ -284,7 +284,7 @@ fn json_counts_add_up_to_received() {
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
-    6 proposals, 4 uncovered connections
+    6 proposals, 3 uncovered connections
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     "#);

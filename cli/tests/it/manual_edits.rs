@@ -133,7 +133,7 @@ fn flows_that_no_rule_can_express_prevent_protecting() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress updated
     ----- stderr -----
     2 flows received: 0 learned, 2 uncovered, 0 skipped, 0 violating, 0 errors; 0 lost by the source
-    1 proposal, 1 policy, 4 uncovered connections
+    1 proposal, 1 policy, 2 uncovered connections
     ");
     let reasons = || {
         let uncovered = object(&environment)["status"]["uncovered"].clone();

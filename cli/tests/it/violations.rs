@@ -103,6 +103,7 @@ fn suggests_the_next_command_without_violations() {
     exit 0
     ----- stderr -----
     no violations found; --input-file finds those of a recording, kubectl netenf learn --dir policies stores them
+    note: the policies have no rule for 3 earlier connections; see kubectl netenf diff --dir policies
     ");
     insta::assert_snapshot!(environment.run("violations deployment/wbe --dir policies"), @r#"
     exit 1

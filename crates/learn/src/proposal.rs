@@ -38,8 +38,6 @@ pub struct LearningResult {
     pub proposals: Vec<Proposal>,
     /// How many proposals there are, including those already taken.
     pub proposal_count: usize,
-    /// How many uncovered entries all proposals have.
-    pub uncovered_count: usize,
     /// Traffic that belongs to no proposal: the workload cannot be selected, or the backend cannot
     /// enforce it.
     pub unassigned: Vec<Unassigned>,

@@ -57,8 +57,6 @@ pub struct Proposals<'a, D> {
     assignments: Assignments,
     /// The index of the next proposal.
     next: usize,
-    /// How many uncovered entries the returned proposals had.
-    uncovered_count: usize,
     unassigned: UnassignedTraffic,
     funnel: Funnel,
     denials: Vec<Denial>,
@@ -124,7 +122,6 @@ impl<D: ClusterLookup> Learner<D> {
             assigner,
             assignments,
             next: 0,
-            uncovered_count: 0,
             unassigned,
             funnel: Funnel::default(),
             denials,
@@ -183,7 +180,6 @@ impl<D: ClusterLookup> Proposals<'_, D> {
         LearningResult {
             proposals,
             proposal_count: count - over_limit,
-            uncovered_count: self.uncovered_count,
             unassigned: self.unassigned.into_list(),
             proposals_over_limit: over_limit,
             funnel,
@@ -232,9 +228,7 @@ impl<D: ClusterLookup> Iterator for Proposals<'_, D> {
             draft.apply_limits(limits);
             if index < limits.proposals {
                 self.assigner.apply_draft(index, Some(&draft), &mut self.assignments);
-                let proposal = self.build_proposal(subject, workload, &draft);
-                self.uncovered_count += proposal.uncovered.len();
-                return Some(proposal);
+                return Some(self.build_proposal(subject, workload, &draft));
             }
             let peer = peer::from_workload(workload);
             let summary = draft.summarize_over_limit(limits);

@@ -22,6 +22,7 @@ use crate::wiring::agent_status::AgentStatus;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::session::{LearnTotals, Session};
+use crate::wiring::uncovered::UncoveredConnections;
 use crate::wiring::watch::watch_and_report;
 
 /// The proposals and policies of the selected workloads.
@@ -182,7 +183,7 @@ impl Learned<'_> {
         report(&LearningWindow::of(self.objects.values()).line(self.global.selected_namespace()));
         agent.report_missing();
         let count = proposals().count();
-        let uncovered = proposals().map(|proposal| size(proposal).1).sum();
+        let uncovered = UncoveredConnections::of(proposals()).count();
         let totals =
             LearnTotals { proposals: count, policies: self.objects.len() - count, uncovered };
         let outcomes = agent.flows.as_ref().and_then(|flows| flows.outcomes.as_ref());

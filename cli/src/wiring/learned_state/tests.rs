@@ -12,7 +12,6 @@ fn empty_result() -> LearningResult {
         entries_over_limit: BTreeMap::new(),
         proposals: Vec::new(),
         proposal_count: 0,
-        uncovered_count: 0,
         unassigned: Vec::new(),
         proposals_over_limit: 0,
         funnel: Funnel::default(),

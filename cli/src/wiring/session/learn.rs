@@ -22,6 +22,7 @@ use super::Session;
 use super::folder_changes::FolderChanges;
 use crate::error::CommandError;
 use crate::wiring::learned_state::{LearnedState, StateFiles};
+use crate::wiring::uncovered::UncoveredConnections;
 
 /// How a recording is merged into the folder.
 #[derive(Debug)]
@@ -46,8 +47,8 @@ pub(crate) struct LearnResult {
     pub(crate) earlier_window: Option<(Time, Time)>,
     /// Whether the folder has no other recordings.
     pub(crate) is_first: bool,
-    /// The uncovered items in the totals: the policy of their workload, and their id.
-    counted: BTreeSet<(ResourceKey, String)>,
+    /// The uncovered connections in the totals.
+    counted: UncoveredConnections,
 }
 
 /// The number of objects that a recording is about.
@@ -55,7 +56,7 @@ pub(crate) struct LearnResult {
 pub(crate) struct LearnTotals {
     pub(crate) proposals: usize,
     pub(crate) policies: usize,
-    /// Uncovered items of the recording that are listed in these objects and not accepted.
+    /// Uncovered connections of the recording that these objects list, and nobody has decided.
     pub(crate) uncovered: usize,
 }
 
@@ -170,7 +171,7 @@ impl Session {
         result.changes.push(ObjectChange { object: key, verb });
         result.totals.proposals += 1;
         if let Some(learned) = learning.learned {
-            result.count_uncovered(policy_key, learned, &object);
+            result.count_uncovered(learned, &object);
         }
         result.proposals.extend(options.returns_proposals.then_some(object));
         Ok(())
@@ -200,7 +201,7 @@ impl Session {
             let object = Resource::from(learning.policy(policy, violations));
             if let Some(proposal) = proposal {
                 result.totals.policies += 1;
-                result.count_uncovered(&key, proposal, &object);
+                result.count_uncovered(proposal, &object);
             }
             if object != stored.object {
                 changes.write(|staging| staging.replace(object, stored.version))?;
@@ -214,13 +215,11 @@ impl Session {
 // === impl LearnResult ===
 
 impl LearnResult {
-    /// Counts the uncovered items of `learned` that `object` lists and that are not accepted. An item
-    /// counts once if both `policy` and the proposal of the same name list it.
-    fn count_uncovered(&mut self, policy: &ResourceKey, learned: &Proposal, object: &Resource) {
+    /// Counts the uncovered connections of `learned` that `object` lists.
+    fn count_uncovered(&mut self, learned: &Proposal, object: &Resource) {
         let is_learned = |id: &str| learned.uncovered.iter().any(|item| item.id == id);
-        let open = object.uncovered().iter().filter(|item| !item.accepted && is_learned(&item.id));
-        self.counted.extend(open.map(|item| (policy.clone(), item.id.clone())));
-        self.totals.uncovered = self.counted.len();
+        self.counted.add(object, object.uncovered().iter().filter(|item| is_learned(&item.id)));
+        self.totals.uncovered = self.counted.count();
     }
 }
 

@@ -43,8 +43,7 @@ fn learn_with(config: &Config, packets: &[Observation]) -> LearningResult {
     for (edge, whole) in followed.edges.iter_mut().zip(&result.edges) {
         edge.is_learned &= whole.is_learned;
     }
-    (followed.uncovered_count, followed.unassigned) =
-        (result.uncovered_count, result.unassigned.clone());
+    followed.unassigned.clone_from(&result.unassigned);
     assert_eq!(followed, result, "in a snapshot, while learning continues");
     for packet in packets {
         closed.observe(packet);

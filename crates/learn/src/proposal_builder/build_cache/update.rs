@@ -61,7 +61,6 @@ impl BuildCache {
         LearningResult {
             proposals: Vec::new(),
             proposal_count: proposal_count - proposals_over_limit,
-            uncovered_count: 0,
             unassigned: Vec::new(),
             proposals_over_limit,
             funnel: self.funnel(snapshot),
