@@ -38,6 +38,7 @@ struct Failure {
     message: String,
     causes: Vec<String>,
     hints: Vec<Advice>,
+    is_conflict: bool,
 }
 
 // === impl CommandError ===
@@ -83,6 +84,11 @@ impl CommandError {
         self.0.exit
     }
 
+    /// Whether a write failed because another one came first.
+    pub(crate) fn is_conflict(&self) -> bool {
+        self.0.is_conflict
+    }
+
     /// The message, its causes and its hints in one line, with commands for `place`.
     pub(crate) fn describe(&self, place: &Place) -> String {
         let hints = self.0.hints.iter().map(|hint| hint.text(place));
@@ -99,6 +105,7 @@ impl CommandError {
             message: message.into(),
             causes: Vec::new(),
             hints: Vec::new(),
+            is_conflict: false,
         }))
     }
 }
@@ -167,6 +174,11 @@ impl From<StoreError> for CommandError {
     fn from(error: StoreError) -> Self {
         let mut failure = Self::failed(error.to_string()).with_hint(error.next_step());
         failure.0.causes = causes(&error);
+        let cause = if let StoreError::Partial { cause, .. } = &error { cause } else { &error };
+        failure.0.is_conflict = matches!(
+            cause,
+            StoreError::Changed { .. } | StoreError::Cluster { code: Some(409), .. }
+        );
         failure
     }
 }
@@ -193,7 +205,7 @@ impl From<LoadError> for CommandError {
             InputErrorKind::NoWorkloads => Exit::Negative,
         };
         let (causes, hints) = (causes(&error), Vec::from_iter(error.hint.map(Advice::from)));
-        Self(Box::new(Failure { exit, message: error.message, causes, hints }))
+        Self(Box::new(Failure { exit, message: error.message, causes, hints, is_conflict: false }))
     }
 }
 

@@ -3,11 +3,14 @@
 use std::sync::Mutex;
 use std::sync::mpsc::channel;
 
-use netenf_testkit::control_plane::proxy::{Action, Proxy};
+use netenf_testkit::control_plane::Client;
+use netenf_testkit::control_plane::proxy::{Action, Proxy, Request, Stage};
+use rstest::rstest;
 use serde_json::json;
 
 use super::Shop;
 use crate::agent::{Agent, account};
+use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, PROPOSAL};
 use crate::plane;
 
@@ -105,6 +108,72 @@ fn saved_proposals_join_what_the_agent_learns() {
     shop.replace("postgres://shop:example-password@db/shop", "none");
     shop.expect("derive --enforcer calico --save", 0, &["deployment-web-egress updated"]);
     assert_eq!(evidence(), [r#"6379 "observed" null"#, r#"5432 "observed" null"#]);
+}
+
+/// A client with all rights, whose requests go through `proxy`.
+fn admin_behind(proxy: &Proxy, environment: &Environment) -> Client {
+    let binding = "create clusterrolebinding all --clusterrole=cluster-admin --serviceaccount=netenf:netenf-agent";
+    Kubectl::new(environment.plane.admin(), "netenf").run(binding);
+    proxy.client(&environment.account).unwrap()
+}
+
+/// Whether the request stores a new proposal.
+fn creates_proposal(request: &Request, stage: Stage) -> bool {
+    stage == Stage::Request
+        && request.method == "POST"
+        && request.is_about("workloadnetworkpolicyproposals")
+        && !request.path.contains("dryRun")
+}
+
+#[rstest]
+#[case("derive --save")]
+#[case("apply --scope application --settle 0s")]
+fn a_proposal_that_the_agent_creates_meanwhile_is_merged(#[case] verb: &str) {
+    let environment = Environment::start();
+    let Environment { plane, feed, agent, .. } = &environment;
+    let namespace = crate::namespace::Namespace::new(plane.admin(), "shop", (feed, agent));
+    let proxy = Proxy::start(plane).unwrap();
+    let client = admin_behind(&proxy, &environment);
+    let shop = Shop::new(&client, "shop");
+    let (release, released) = channel::<()>();
+    let released = Mutex::new(released);
+    proxy.decide(move |request, stage| {
+        if creates_proposal(request, stage) {
+            released.lock().unwrap().recv().unwrap_err();
+        }
+        Action::Pass
+    });
+    let command = shop.start(&format!("{verb} --enforcer calico"));
+    shop.kubectl.wait("the command creates its first proposal", |_| {
+        proxy.recorded_requests().iter().any(|it| creates_proposal(&it.request, Stage::Request))
+    });
+    namespace.learn("cache:6379");
+    drop(release);
+    command.ends(
+        0,
+        &["merging again", "deployment-db-ingress created", "deployment-web-egress updated"],
+    );
+    let spec = shop.kubectl.get(PROPOSAL).unwrap()["spec"].to_string();
+    let (learned, declared) = (r#""port":6379"#, r#""port":5432"#);
+    assert!(spec.contains(learned) && spec.contains(declared), "{spec}");
+}
+
+#[test]
+fn merging_is_repeated_only_a_few_times() {
+    let environment = Environment::start();
+    let proxy = Proxy::start(&environment.plane).unwrap();
+    let client = admin_behind(&proxy, &environment);
+    let shop = Shop::new(&client, "shop");
+    shop.kubectl.run("create namespace shop");
+    proxy.decide(|request, stage| {
+        if creates_proposal(request, stage) {
+            Action::Answer { status: 409, retry_after: None }
+        } else {
+            Action::Pass
+        }
+    });
+    let output = shop.expect("derive --enforcer calico --save", 3, &["run the command again"]);
+    assert_eq!(output.matches("merging again").count(), 4, "{output}");
 }
 
 #[test]

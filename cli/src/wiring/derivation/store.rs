@@ -24,6 +24,12 @@ const APPLICATION: &str = "application-";
 
 const ENDING: &str = ".networkpolicy.yaml";
 
+/// How often the policies are merged while the agent writes the same objects.
+const ATTEMPTS: usize = 5;
+
+/// What happened to each object, in the order of the policies.
+type Outcomes = Vec<(ResourceKey, &'static str)>;
+
 /// Merges `policies` into the store. With `is_quiet`, the changes are not listed on standard output.
 pub(crate) fn write(
     global: &GlobalArgs,
@@ -33,37 +39,24 @@ pub(crate) fn write(
     is_quiet: bool,
     exit: Exit,
 ) -> Result<Exit, CommandError> {
-    let session = match global.folder().filter(|_| dry_run.mode != Some(DryRun::Server)) {
-        Some(folder) => {
-            Session::open_or_create(folder, "derive", dry_run.mode.is_some(), Contents::Listed)?
-        }
-        None => Session::open_for_change(global, "derive", dry_run.mode)?,
-    };
-    let (mut changes, mut records, mut lines) = (Vec::new(), Vec::new(), Vec::new());
-    for declared in policies.iter().filter_map(|policy| proposal::declared(derivation, policy)) {
-        let (object, change) = merge(&session, &declared)?;
-        let verb = match &change {
-            None => "unchanged",
-            Some(Change::Create(_)) => "created",
-            Some(Change::Replace { .. } | Change::Convert { .. } | Change::Delete { .. }) => {
-                "updated"
+    let declared: Vec<_> =
+        policies.iter().filter_map(|policy| proposal::declared(derivation, policy)).collect();
+    let (mut outcomes, mut attempt) = (Outcomes::new(), 1);
+    // Workloads that have just started make the agent create their proposals at the same time.
+    // Merging needs no decision of the user, so it is repeated with what the agent wrote.
+    let session = loop {
+        let session = open(global, dry_run)?;
+        match merge_all(&session, &declared, &mut outcomes) {
+            Err(error) if error.is_conflict() && attempt < ATTEMPTS => {
+                report("note: a proposal or policy was changed meanwhile; merging again");
+                attempt += 1;
             }
-        };
-        lines.push(format!("{} {verb}", output::object_name(&object.key(), true)));
-        if session
-            .listing()
-            .find(&object.key())
-            .is_none_or(|stored| !stored.object.has_same_spec(&object))
-        {
-            records.push(Session::history_record(
-                Verb::Derive,
-                &object,
-                format!("{verb} from manifests"),
-            ));
+            result => break result.map(|()| session)?,
         }
-        changes.extend(change);
-    }
-    session.write(changes, records)?;
+    };
+    let line =
+        |(key, verb): &(ResourceKey, &str)| format!("{} {verb}", output::object_name(key, true));
+    let mut lines: Vec<_> = outcomes.iter().map(line).collect();
     match global.folder() {
         Some(folder) => lines.extend(write_native(folder, derivation, dry_run)?),
         None => report_left_out(derivation, policies),
@@ -74,6 +67,44 @@ pub(crate) fn write(
         )?;
     }
     session.await_agent(global, exit)
+}
+
+fn open(global: &GlobalArgs, dry_run: DryRunArgs) -> Result<Session, CommandError> {
+    match global.folder().filter(|_| dry_run.mode != Some(DryRun::Server)) {
+        Some(folder) => {
+            Session::open_or_create(folder, "derive", dry_run.mode.is_some(), Contents::Listed)
+        }
+        None => Session::open_for_change(global, "derive", dry_run.mode),
+    }
+}
+
+/// Merges and writes all objects once. `outcomes` has those of an earlier attempt, if any.
+fn merge_all(
+    session: &Session,
+    declared: &[Declared],
+    outcomes: &mut Outcomes,
+) -> Result<(), CommandError> {
+    let earlier: BTreeMap<_, _> = outcomes.drain(..).collect();
+    let (mut changes, mut records) = (Vec::new(), Vec::new());
+    for declared in declared {
+        let (object, change) = merge(session, declared)?;
+        let key = object.key();
+        let verb = match &change {
+            // The earlier attempt can have written it before it failed.
+            None => earlier.get(&key).copied().unwrap_or("unchanged"),
+            Some(Change::Create(_)) => "created",
+            Some(Change::Replace { .. } | Change::Convert { .. } | Change::Delete { .. }) => {
+                "updated"
+            }
+        };
+        if session.listing().find(&key).is_none_or(|stored| !stored.object.has_same_spec(&object)) {
+            let summary = format!("{verb} from manifests");
+            records.push(Session::history_record(Verb::Derive, &object, summary));
+        }
+        outcomes.push((key, verb));
+        changes.extend(change);
+    }
+    session.write(changes, records)
 }
 
 /// Reports the policies that exist only as native objects, which would be enforced at once.
