@@ -174,11 +174,7 @@ impl From<StoreError> for CommandError {
     fn from(error: StoreError) -> Self {
         let mut failure = Self::failed(error.to_string()).with_hint(error.next_step());
         failure.0.causes = causes(&error);
-        let cause = if let StoreError::Partial { cause, .. } = &error { cause } else { &error };
-        failure.0.is_conflict = matches!(
-            cause,
-            StoreError::Changed { .. } | StoreError::Cluster { code: Some(409), .. }
-        );
+        failure.0.is_conflict = error.is_conflict();
         failure
     }
 }

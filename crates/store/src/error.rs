@@ -180,6 +180,15 @@ pub enum StoreError {
 // === impl StoreError ===
 
 impl StoreError {
+    /// Whether a write failed because another one came first.
+    pub fn is_conflict(&self) -> bool {
+        match self {
+            Self::Partial { cause, .. } => cause.is_conflict(),
+            Self::Changed { .. } | Self::Cluster { code: Some(409), .. } => true,
+            _ => false,
+        }
+    }
+
     /// What the user can do about the error.
     pub fn next_step(&self) -> Advice {
         let step = match self {
