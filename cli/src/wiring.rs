@@ -25,7 +25,6 @@ pub(crate) mod recording_report;
 pub(crate) mod remembered_objects;
 pub(crate) mod selection;
 pub(crate) mod session;
-pub(crate) mod uncovered;
 pub(crate) mod watch;
 
 pub(crate) use cluster_state::read_index;

@@ -17,6 +17,7 @@ use netenf_objects::Index;
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 use netenf_store::Resource;
+use netenf_workflow::UncoveredConnections;
 
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
@@ -26,7 +27,6 @@ use crate::wiring::live_flows;
 use crate::wiring::recording::{Period, ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::session::{self, Contents, LearnOptions, LearnTotals, Session};
-use crate::wiring::uncovered::UncoveredConnections;
 
 mod cluster;
 mod direct;
@@ -225,7 +225,7 @@ fn learn(
                 session.learn(proposals, policies, (&recorded, times), &index, &options)?;
             session.remember_objects(&recording.state)?;
             print(&args.changes_text(&outcome, &learned, namespaced)?)?;
-            (outcome, learned.totals, learned.earlier_window, learned.is_first)
+            (outcome, learned.totals(), learned.earlier_window, learned.is_first)
         }
         None => {
             let last = proposals.window().map(|(_, last)| last);

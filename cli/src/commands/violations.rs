@@ -11,7 +11,9 @@ use netenf_proposals::text::{
     Advice, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
 };
 use netenf_store::Stored;
-use netenf_workflow::{ConnectionKey, StoreView as _, allow_into, group_drops};
+use netenf_workflow::{
+    ConnectionKey, StoreView as _, UncoveredConnections, allow_into, group_drops,
+};
 
 use crate::args::GlobalArgs;
 use crate::clock;
@@ -24,7 +26,6 @@ use crate::wiring::recording::{ReadRecording, Recording};
 use crate::wiring::recording_report;
 use crate::wiring::selection::{self, Selection};
 use crate::wiring::session::Session;
-use crate::wiring::uncovered::UncoveredConnections;
 use crate::wiring::watch::WatchArgs;
 
 mod agent_drops;

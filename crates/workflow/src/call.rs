@@ -26,6 +26,7 @@ mod hidden_network;
 mod key;
 mod open_port;
 mod peer;
+mod uncovered;
 
 pub(crate) use dropped::dropped_with_id;
 pub use dropped::{allow_into, group_drops};
@@ -33,6 +34,8 @@ pub use entry::Opening;
 pub(crate) use entry::{Entry, Listing};
 pub use key::{ConnectionGroup, ConnectionKey, group_by_connection};
 pub use peer::workload_of;
+pub use uncovered::UncoveredConnections;
+pub(crate) use uncovered::kept_blocked;
 
 /// Nobody can review all ports of a scan, so one command never opens them.
 pub(crate) const ADVICE_FOR_SCAN: &str = "allow each needed port with --from and --to";

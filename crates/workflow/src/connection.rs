@@ -19,7 +19,7 @@ use netenf_proposals::{advice, render};
 
 use crate::allow::{AllowBy, allow_entry, check_enforceable};
 use crate::call::{
-    self, Call, Calls, CallsById, ConnectionKey, Entry, Listing, Opening, workload_of,
+    self, Call, Calls, CallsById, ConnectionKey, Entry, Listing, Opening, kept_blocked, workload_of,
 };
 use crate::decide::record_cleared_entries;
 use crate::default_deny::is_default_deny;
@@ -120,15 +120,6 @@ pub fn allow_connections<S: StoreView>(
     }
     plan.operations.extend(deleted.iter().filter_map(|key| Some(store.find(key)?.delete())));
     Ok(plan)
-}
-
-/// The connections that `object` blocks on purpose.
-fn kept_blocked(object: &Resource) -> BTreeSet<ConnectionKey> {
-    let acknowledged = object.acknowledged().iter();
-    let violations =
-        acknowledged.map(|entry| ConnectionKey::of_violation(object, &entry.violation));
-    let items = object.uncovered().iter().filter(|item| item.accepted);
-    violations.chain(items.filter_map(|item| ConnectionKey::of_item(object, item))).collect()
 }
 
 /// The connections of `ids`, if all are violations of a default-deny. No single policy can allow these.

@@ -36,8 +36,8 @@ mod suspend;
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
 pub use call::{
-    Connection, ConnectionGroup, ConnectionKey, Opening, allow_into, group_by_connection,
-    group_drops, workload_of,
+    Connection, ConnectionGroup, ConnectionKey, Opening, UncoveredConnections, allow_into,
+    group_by_connection, group_drops, workload_of,
 };
 pub use confirm::confirm;
 pub use connection::{

@@ -11,6 +11,7 @@ use netenf_learn::{Limits, PeerType, Workload};
 use netenf_proposals::advice;
 use netenf_proposals::text::{Advice, Command, Subcommand};
 use netenf_store::{Resource, ResourceKey};
+use netenf_workflow::UncoveredConnections;
 
 use super::hints::report_missing_names;
 use super::{Args, ExternalName, Format, PeerScopeName, SubjectsName, report_totals};
@@ -22,7 +23,6 @@ use crate::wiring::agent_status::AgentStatus;
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::session::{LearnTotals, Session};
-use crate::wiring::uncovered::UncoveredConnections;
 use crate::wiring::watch::watch_and_report;
 
 /// The proposals and policies of the selected workloads.

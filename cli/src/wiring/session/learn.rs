@@ -16,13 +16,12 @@ use netenf_objects::Index;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::merge;
 use netenf_store::{ResourceKey, Verb};
-use netenf_workflow::Learning;
+use netenf_workflow::{Learning, UncoveredConnections};
 
 use super::Session;
 use super::folder_changes::FolderChanges;
 use crate::error::CommandError;
 use crate::wiring::learned_state::{LearnedState, StateFiles};
-use crate::wiring::uncovered::UncoveredConnections;
 
 /// How a recording is merged into the folder.
 #[derive(Debug)]
@@ -42,13 +41,13 @@ pub(crate) struct LearnOptions {
 pub(crate) struct LearnResult {
     pub(crate) changes: Vec<ObjectChange>,
     pub(crate) proposals: Vec<Resource>,
-    pub(crate) totals: LearnTotals,
     /// The times of the first and the last flow of earlier recordings, unless they were forgotten.
     pub(crate) earlier_window: Option<(Time, Time)>,
     /// Whether the folder has no other recordings.
     pub(crate) is_first: bool,
-    /// The uncovered connections in the totals.
-    counted: UncoveredConnections,
+    proposal_count: usize,
+    policy_count: usize,
+    uncovered: UncoveredConnections,
 }
 
 /// The number of objects that a recording is about.
@@ -169,7 +168,7 @@ impl Session {
             Some(_) => {}
         }
         result.changes.push(ObjectChange { object: key, verb });
-        result.totals.proposals += 1;
+        result.proposal_count += 1;
         if let Some(learned) = learning.learned {
             result.count_uncovered(learned, &object);
         }
@@ -200,7 +199,7 @@ impl Session {
             };
             let object = Resource::from(learning.policy(policy, violations));
             if let Some(proposal) = proposal {
-                result.totals.policies += 1;
+                result.policy_count += 1;
                 result.count_uncovered(proposal, &object);
             }
             if object != stored.object {
@@ -215,11 +214,18 @@ impl Session {
 // === impl LearnResult ===
 
 impl LearnResult {
+    pub(crate) fn totals(&self) -> LearnTotals {
+        LearnTotals {
+            proposals: self.proposal_count,
+            policies: self.policy_count,
+            uncovered: self.uncovered.count(),
+        }
+    }
+
     /// Counts the uncovered connections of `learned` that `object` lists.
     fn count_uncovered(&mut self, learned: &Proposal, object: &Resource) {
         let is_learned = |id: &str| learned.uncovered.iter().any(|item| item.id == id);
-        self.counted.add(object, object.uncovered().iter().filter(|item| is_learned(&item.id)));
-        self.totals.uncovered = self.counted.count();
+        self.uncovered.add(object, object.uncovered().iter().filter(|item| is_learned(&item.id)));
     }
 }
 
