@@ -59,6 +59,7 @@ dist-tools: toolchain
 	"$(DIST_TOOLS)/bin/pip" install --quiet ziglang==0.15.2 cargo-zigbuild==0.24.0
 
 # Zig compiles the C code and links for all platforms. xtask/frameworks replaces the SDK of macOS.
+# Selecting one small test gives the debug programs the features of the tests, so that cargo reuses their libraries.
 dist: dist-tools ## Build and check the plugin's archives, checksums and krew manifest in target/dist; DIST_URL is where you will publish them
 	for target in $(DIST_TARGETS); do \
 	  PATH="$(DIST_TOOLS)/bin:$$PATH" $(if $(DIST_IMAGE),NETENF_DEFAULT_IMAGE="$(DIST_IMAGE)") RUSTFLAGS="--remap-path-prefix=$${CARGO_HOME:-$$HOME/.cargo}=/cargo" \
@@ -66,7 +67,7 @@ dist: dist-tools ## Build and check the plugin's archives, checksums and krew ma
 	    -- $$([[ $$target != *-darwin ]] || echo -Lframework=xtask/frameworks); \
 	done
 	rm -rf target/dist "$(DIST_BUILD)/man"
-	$(CARGO) build --locked $(ALL) --bin kubectl-netenf --bin xtask
+	$(CARGO) build --locked $(ALL) --bin kubectl-netenf --bin xtask --test allocation
 	$${CARGO_TARGET_DIR:-target}/debug/kubectl-netenf man "$(DIST_BUILD)/man"
 	krew=$$(tests/peers/build.sh krew); \
 	  $${CARGO_TARGET_DIR:-target}/debug/xtask dist "$(DIST_BUILD)" target/dist "$$krew" "$(DIST_URL)" $(DIST_TARGETS)
