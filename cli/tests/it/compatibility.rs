@@ -77,6 +77,7 @@ pub(crate) fn with_files_of(release: &str) -> Environment {
 #[case("42a0bf9a", &[CORRECTED, LAST_USE])]
 #[case("02cbc483", &[LEFT_OUT, RULE_LINE, NAMESPACE_FILE, LEFT_OUT_IN_MAP])]
 #[case("4e282a9f", &[])]
+#[case("66b274b9", &[])]
 fn a_released_folder_and_its_commands_still_work(#[case] release: &str, #[case] intended: &[&str]) {
     let environment = with_files_of(release);
     let commands = environment.read("commands.txt");
@@ -143,7 +144,7 @@ fn pending_decisions_of_a_released_review_are_written(
 /// Programs for the release fail on a value that their enums do not contain, so none may be added.
 #[rstest]
 fn custom_resources_keep_the_fields_and_values_of_a_release(
-    #[values("8909e62", "42a0bf9a", "02cbc483", "4e282a9f")] release: &str,
+    #[values("8909e62", "42a0bf9a", "02cbc483", "4e282a9f", "66b274b9")] release: &str,
 ) {
     for entry in recorded(release).join("cluster/crds").read_dir().unwrap() {
         let file = &entry.unwrap().file_name();
