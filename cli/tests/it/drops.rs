@@ -242,3 +242,20 @@ fn a_rule_for_nodes_allows_the_declared_address_of_a_node() {
         "{findings:#?}"
     );
 }
+
+#[rstest]
+#[case::data(json!({"ACK": true, "PSH": true}), Some("web shop/statefulset/db 5432/TCP"))]
+#[case::handshake(json!({"ACK": true, "SYN": true}), Some("web shop/statefulset/db 5432/TCP"))]
+#[case::end(json!({"ACK": true, "FIN": true}), None)]
+#[case::no_answer(json!({"SYN": true}), Some("db shop/deployment/web 39816/TCP"))]
+fn a_dropped_answer_belongs_to_the_connection_to_the_server(
+    #[case] flags: Value,
+    #[case] expected: Option<&str>,
+) {
+    let mut line: Value = denied_connection(DB, WEB, 39816, &Value::Null).parse().unwrap();
+    line["flow"]["l4"]["TCP"]["source_port"] = 5432.into();
+    line["flow"]["l4"]["TCP"]["flags"] = flags;
+    let found = rows(&with(DEFAULT_DENY, &format!("{line}\n")), INPUT);
+    assert_eq!(found.len(), usize::from(expected.is_some()), "{found:?}");
+    assert!(expected.is_none_or(|cells| found[0].1.contains(cells)), "{found:?}");
+}

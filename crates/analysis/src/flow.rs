@@ -102,7 +102,7 @@ impl EvaluatedFlow {
         let flow = from_client(observation, class);
         let mut evaluated = Self::resolve_endpoints(index, &flow);
         evaluated.is_reversed = matches!(flow, Cow::Owned(_));
-        if let Class::Denied(_) = class {
+        if let Class::Denied(_) | Class::DeniedAnswer = class {
             evaluated.denied =
                 Some(DenialCause { by: flow.denied_by.clone(), kind: flow.denial_kind });
         }
@@ -117,6 +117,7 @@ impl EvaluatedFlow {
                 | Class::Reset
                 | Class::Refused(..)
                 | Class::Denied(_)
+                | Class::DeniedAnswer
                 | Class::Unreachable
                 | Class::Skip(_),
             ) => expressible::outcome(index, config, &evaluated),
@@ -217,7 +218,9 @@ pub fn find_denying_policy(
     monitor: &Monitor,
     observation: &Observation,
 ) -> Option<DenyingPolicy> {
-    if observation.denied_by.is_some() || !matches!(classify(observation), Class::Denied(_)) {
+    if observation.denied_by.is_some()
+        || !matches!(classify(observation), Class::Denied(_) | Class::DeniedAnswer)
+    {
         return None;
     }
     let edge = EvaluatedFlow::resolve_endpoints(index, observation).edge?;
@@ -227,7 +230,9 @@ pub fn find_denying_policy(
 /// The observation with the client as its source: replies are reversed.
 fn from_client(observation: &Observation, class: Class) -> Cow<'_, Observation> {
     match class {
-        Class::Answer(_) | Class::Skip(SkipReason::Reply) => Cow::Owned(observation.reversed()),
+        Class::Answer(_) | Class::DeniedAnswer | Class::Skip(SkipReason::Reply) => {
+            Cow::Owned(observation.reversed())
+        }
         Class::Open(_)
         | Class::Ambiguous(_)
         | Class::Reset

@@ -8,6 +8,7 @@
 
 use netenf_policy::Protocol;
 
+use crate::cluster_dns;
 use crate::observation::{DropReason, Event, Icmp, Observation, TcpFlags, Transport, Verdict};
 
 /// The first port of the range that clients usually get their ports from (Linux: 32768 to 60999).
@@ -29,6 +30,8 @@ pub enum Class {
     Refused(Protocol, SkipReason),
     /// A policy denied the connection.
     Denied(Option<Protocol>),
+    /// A policy dropped an answer in a TCP connection that the destination opened.
+    DeniedAnswer,
     /// The source, or a router on the path, reports to the destination that one of its attempts
     /// failed. The message does not identify the attempt.
     Unreachable,
@@ -125,19 +128,48 @@ pub fn classify(observation: &Observation) -> Class {
 fn classify_dropped(observation: &Observation) -> Class {
     let protocol = policy_protocol(&observation.transport);
     match (&observation.drop_reason, protocol) {
-        // A denied answer is not a denied connection.
+        // The network tracks this connection, so it has let the client open it.
         (Some(DropReason::Policy), _) if observation.reply == Some(true) => {
             Class::Skip(SkipReason::Reply)
         }
         (Some(DropReason::Policy), Some(_)) if observation.destination_port == Some(0) => {
             Class::Skip(SkipReason::InvalidPort)
         }
-        (Some(DropReason::Policy), protocol) => Class::Denied(protocol),
+        (Some(DropReason::Policy), protocol) => {
+            classify_untracked_answer(observation).unwrap_or(Class::Denied(protocol))
+        }
         (Some(DropReason::Other(_)) | None, Some(protocol)) => {
             Class::Refused(protocol, SkipReason::Rejected)
         }
         (Some(DropReason::Other(_)) | None, None) => Class::Skip(SkipReason::Rejected),
     }
+}
+
+/// A network that does not track a connection takes its answers for a new connection to the
+/// client's port, and drops them. `None` if the packet is no answer.
+fn classify_untracked_answer(observation: &Observation) -> Option<Class> {
+    match observation.transport {
+        Transport::Tcp(flags) if flags.contains(TcpFlags::SYN) => {
+            flags.contains(TcpFlags::ACK).then_some(Class::DeniedAnswer)
+        }
+        _ if !is_to_client_port(observation) => None,
+        // The connection was over anyway.
+        Transport::Tcp(flags) if flags.contains(TcpFlags::FIN) || flags.contains(TcpFlags::RST) => {
+            Some(Class::Skip(SkipReason::Reply))
+        }
+        Transport::Tcp(flags) => flags.contains(TcpFlags::ACK).then_some(Class::DeniedAnswer),
+        // Other datagrams may be the first ones to a server with a high port.
+        _ => (observation.source_port == Some(cluster_dns::PORT))
+            .then_some(Class::Skip(SkipReason::Reply)),
+    }
+}
+
+/// Whether the packet goes from a usual port of servers to one of clients.
+fn is_to_client_port(observation: &Observation) -> bool {
+    matches!(
+        (observation.source_port, observation.destination_port),
+        (Some(1..FIRST_CLIENT_PORT), Some(FIRST_CLIENT_PORT..))
+    )
 }
 
 fn classify_failed(observation: &Observation) -> Class {
@@ -193,13 +225,9 @@ fn classify_tcp_flags(flags: TcpFlags, reply: Option<bool>) -> Class {
 /// Without flags `is_reply` decides, unless the packet goes from a server's port to a client's
 /// port: that may be a late answer.
 fn classify_without_flags(observation: &Observation, protocol: Protocol) -> Class {
-    let is_to_client = matches!(
-        (observation.source_port, observation.destination_port),
-        (Some(1..FIRST_CLIENT_PORT), Some(FIRST_CLIENT_PORT..))
-    );
     let is_new = observation.event == Event::PolicyVerdict;
     match observation.reply {
-        Some(false) if !is_to_client => Class::Open(protocol),
+        Some(false) if !is_to_client_port(observation) => Class::Open(protocol),
         None if is_new => Class::Open(protocol),
         Some(_) | None => Class::Ambiguous(protocol),
     }

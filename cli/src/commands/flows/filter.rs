@@ -222,7 +222,9 @@ impl Filter {
     /// tried.
     pub(crate) fn matches_connection(&self, flow: &Observation) -> bool {
         match classify(flow) {
-            Class::Answer(_) | Class::Skip(SkipReason::Reply) => self.matches(&flow.reversed()),
+            Class::Answer(_) | Class::DeniedAnswer | Class::Skip(SkipReason::Reply) => {
+                self.matches(&flow.reversed())
+            }
             Class::Ambiguous(_) | Class::Refused(..) | Class::Reset | Class::Unreachable => {
                 self.matches(flow) || self.matches(&flow.reversed())
             }

@@ -76,6 +76,7 @@ impl<D: ClusterLookup> Learner<D> {
             | Class::Reset
             | Class::Refused(..)
             | Class::Denied(_)
+            | Class::DeniedAnswer
             | Class::Unreachable
             | Class::Skip(_) => return,
         };

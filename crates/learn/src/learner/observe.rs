@@ -25,6 +25,7 @@ impl<D: ClusterLookup> Learner<D> {
         match class {
             Class::Skip(skip) => Err(skip),
             Class::Denied(protocol) => self.add_denied(observation, protocol),
+            Class::DeniedAnswer => self.add_denied(&observation.reversed(), Some(Protocol::Tcp)),
             // Dropped because the pod had no identity yet, and not by a policy.
             Class::Refused(..) | Class::Reset if has_unassigned_identity(observation) => {
                 Err(SkipReason::TransientIdentity)
