@@ -24,9 +24,9 @@ use netenf_objects::{Diagnostic, Index, Object};
 use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 
-use super::GetState;
 use super::cluster_state::{report_diagnostics, request};
 use super::session::Session;
+use super::{GetState, remembered_objects};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, pluralize, report};
@@ -113,9 +113,14 @@ impl PolicyInput {
         })
     }
 
-    /// Reads policies and objects, and reports problems.
+    /// Reads policies and objects, and reports problems. Without files, a folder's remembered
+    /// objects count.
     pub(crate) fn read(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
-        let policies = self.load(global)?;
+        let folder = global.folder().filter(|_| !self.has_files());
+        let state = folder
+            .and_then(|folder| remembered_objects::load(folder, &self.state, &global.reporter))
+            .unwrap_or_else(|| self.state.clone());
+        let policies = Self { state, ..self.clone() }.load(global)?;
         report_diagnostics(policies.diagnostics.iter());
         Ok(policies)
     }

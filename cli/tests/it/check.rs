@@ -166,6 +166,7 @@ fn accepts_nodes_and_the_api_server_as_endpoints() {
 #[test]
 fn takes_pod_labels_from_the_folder() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     let check = |words: &str| environment.run(&format!("check {words} --dir policies")).to_string();
     insta::assert_snapshot!(check("--from deploy/web --to deploy/api:8080 -n shop"), @"
     exit 0
@@ -469,6 +470,7 @@ fn only_objects_that_matter_change_the_exit_code() {
 #[test]
 fn fails_without_the_labels_of_a_workload() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     environment.run_ok("promote deployment/web -n shop --protect --direction egress --deny-uncovered all --dir policies");
     let name = "policies/shop/deployment-web-egress.policy.yaml";
     let policy = environment.read(name);

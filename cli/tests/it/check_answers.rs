@@ -185,6 +185,7 @@ fn names_the_rule_of_an_istio_policy_that_allows_a_connection() {
 #[test]
 fn explains_what_policies_in_monitor_mode_would_do() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     environment.run_ok("promote deployment/api -n shop --dir policies");
     let explain = "explain deployment/api -n shop --dir policies";
     insta::assert_snapshot!(environment.run(explain), @"
@@ -230,6 +231,7 @@ fn explains_what_policies_in_monitor_mode_would_do() {
 #[test]
 fn hints_do_not_ask_for_what_is_given_or_impossible() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     let hints = |words: &str| {
         let text = environment.run(words).stderr;
         let is_hint = |line: &&str| line.contains("hint: ") || line.contains("tip: ");
@@ -317,6 +319,7 @@ fn suggests_to_start_over_after_a_first_recording_without_objects() {
 #[test]
 fn lists_test_cases_with_their_verdicts() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     insta::assert_snapshot!(environment.run_ok("check --all --dry-run -n shop --dir policies --assume-protect"), @"
     FROM                                TO                                  PORT       VERDICT
     shop/deployment/api                 monitoring/statefulset/prometheus   80/TCP     denied

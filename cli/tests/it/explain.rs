@@ -67,6 +67,7 @@ fn explains_a_workload() {
 #[test]
 fn explains_several_workloads_in_order() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     insta::assert_snapshot!(environment.run("explain deploy/web deploy/api -n shop --dir policies --assume-protect"), @"
     exit 0
     ----- stdout -----
@@ -98,6 +99,7 @@ fn explains_several_workloads_in_order() {
 #[test]
 fn lists_all_connections_without_a_workload() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     insta::assert_snapshot!(environment.run("explain --dir policies --cluster-state state.yaml --assume-protect -n shop"), @"
     exit 0
     ----- stdout -----
@@ -194,6 +196,7 @@ fn fails_if_all_pods_have_finished() {
 #[test]
 fn rejects_unknown_workloads() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     insta::assert_snapshot!(environment.run("explain world --dir policies"), @r#"
     exit 2
     ----- stderr -----
@@ -219,6 +222,7 @@ fn rejects_unknown_workloads() {
 #[test]
 fn json_has_rules_and_peers() {
     let environment = Environment::with_proposals();
+    environment.forget_objects("policies");
     insta::assert_snapshot!(environment.run("explain deploy/api -n shop --dir policies --assume-protect -o json"), @r#"
     exit 0
     ----- stdout -----
