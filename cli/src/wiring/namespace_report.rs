@@ -12,7 +12,7 @@ const MAX_NAMED: usize = 3;
 
 const HEADINGS: [&str; 3] = [
     "Not watched long enough, or not completely",
-    "Other checks that fail",
+    "Checks that fail",
     "Warnings, which stop nothing",
 ];
 

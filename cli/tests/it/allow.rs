@@ -316,3 +316,12 @@ fn a_rule_for_a_network_without_addresses_covers_it() {
         environment.run_ok("violations --exit-code --input-file pub.json --dir policies");
     }
 }
+
+#[test]
+fn given_networks_get_no_advice_to_give_networks() {
+    let environment = Environment::with_proposals();
+    let id = environment.uncovered_id("deployment-web-egress", "External");
+    let networks = "--cidr 203.0.113.7/32 --cidr 203.0.113.8/31";
+    let run = environment.run(&format!("allow {id} {networks} --dir policies"));
+    assert!(run.code == 0 && !run.stderr.contains("roll back"), "{run}");
+}

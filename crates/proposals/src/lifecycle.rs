@@ -73,7 +73,7 @@ pub use refuse::{RuleKey, refuse};
 pub use resource::{Resource, ResourceKey, ResourceKind};
 pub use revert::{end_of_trial, has_time_limit, note_revert, set_time_limit, unrecorded_revert};
 pub(crate) use rule_evidence::port_of;
-pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
+pub use rule_evidence::{MatchedEvidence, RuleWithEvidence, count_rules, rules_with_evidence};
 pub use state::State;
 pub use stored::{Change, Stored, Version};
 pub use validation::validate;

@@ -24,16 +24,16 @@ pub(super) fn of_protecting(
 ) -> ConditionUpdate {
     let (spec, nothing) = (&policy.spec, WorkloadNetworkPolicyStatus::default());
     let status = policy.status.as_ref().unwrap_or(&nothing);
-    let (status, reason, message) = if !Body::of_policy(spec).is_some_and(Body::has_rules) {
-        let message = "it has no rule and would deny every connection; learn longer or add rules";
-        (ConditionStatus::True, ConditionReason::NoRules, message.to_owned())
-    } else if status.active_violation_count > 0 {
+    let (status, reason, message) = if status.active_violation_count > 0 {
         let message =
             "it would deny the connections in status.violations; allow or acknowledge them";
         (ConditionStatus::True, ConditionReason::ActiveViolations, message.to_owned())
     } else if status.uncovered.iter().any(|item| !item.accepted) {
         let message = format!("it would deny {UNCOVERED}");
         (ConditionStatus::True, ConditionReason::UncoveredPeers, message)
+    } else if !Body::of_policy(spec).is_some_and(Body::has_rules) {
+        let message = "it has no rule and would deny every connection; learn longer or add rules";
+        (ConditionStatus::True, ConditionReason::NoRules, message.to_owned())
     } else if !missed_pods.is_empty() {
         let message = format!("{}; correct the selectors in the spec", missed_pods.join(", "));
         (ConditionStatus::True, ConditionReason::MissedPods, message)
@@ -70,6 +70,10 @@ pub(super) fn is_effect(condition: &Condition) -> bool {
 /// A warning about a policy that protects now, if its stored condition was true.
 pub(super) fn warn(known: &[Condition], about: ResourceKey) -> Option<Step> {
     let stored = known.iter().find(|one| is_effect(one) && one.status == "True")?;
+    // Without undecided connections, a policy without rules closes its direction on purpose.
+    if stored.reason == ConditionReason::NoRules.as_str() {
+        return None;
+    }
     let message =
         format!("before it protected, the policy had the condition WouldDeny: {}", stored.message);
     Some(warning(about, &message))

@@ -10,7 +10,9 @@ use netenf_policy::{Endpoint, Labels, Peer, Policy, PolicyObject, Selector, Tran
 use netenf_proposals::text::Advice;
 
 use super::cluster::warning;
-use super::{Check, CheckName, CheckResult, PreflightInput, failure, item, network_policy};
+use super::{
+    Check, CheckName, CheckResult, PreflightInput, failure, has_no_objects, item, network_policy,
+};
 use crate::endpoint::endpoint_name;
 use crate::evaluator::connection::dns::{DNS_PORTS, Dns, DnsVerdict, assumed_pod};
 use crate::evaluator::reachability::Reachability;
@@ -39,7 +41,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
             servers.port, servers.namespace
         ),
         None if input.is_live => "add a rule for the DNS servers of the cluster".to_owned(),
-        None if input.cluster_state.is_empty() => {
+        None if has_no_objects(input) => {
             "learn with --cluster-state so that the cluster's DNS is known".to_owned()
         }
         None => "learn flows in which the workload resolves names".to_owned(),

@@ -97,6 +97,10 @@ fn add_peer(
         })
     });
     let mut allowed = finish(object, candidate, &peers, &additions);
+    // Whoever gave the networks has chosen them over the name.
+    if matches!(scope, AllowScope::Networks(_)) {
+        allowed.warnings.retain(|warning| !matches!(warning, Warning::DomainName { .. }));
+    }
     allowed.warnings.extend(lacking.flatten().map(|tunnel| match tunnel {
         Tunnel::Ambient => Warning::Tunnel,
         Tunnel::Linkerd => Warning::LinkerdProxy,

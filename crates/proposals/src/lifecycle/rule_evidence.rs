@@ -64,6 +64,13 @@ pub fn rules_with_evidence(object: &Resource) -> Vec<RuleWithEvidence<'_>> {
     found
 }
 
+/// The number of rules that lists show: those with evidence, and those that a person has written.
+pub fn count_rules(object: &Resource) -> usize {
+    let rules = rules_with_evidence(object);
+    let written = rules.iter().filter(|rule| rule.evidence == MatchedEvidence::None);
+    object.evidence().iter().filter(|rule| !rule.refused).count() + written.count()
+}
+
 impl RuleWithEvidence<'_> {
     /// Whether one of `rules` has the same direction, peer and port.
     pub fn is_in(&self, rules: &[RuleWithEvidence<'_>]) -> bool {

@@ -52,7 +52,10 @@ fn says_what_protect_mode_would_deny(
     let found = of_protecting(&policy, &missed);
     assert_eq!(format!("{:?} {}", found.status, found.reason), expected);
     policy.spec.kubernetes.as_mut().unwrap().egress = None;
-    assert_eq!(of_protecting(&policy, &missed).reason, ConditionReason::NoRules);
+    let undecided = [ConditionReason::ActiveViolations, ConditionReason::UncoveredPeers];
+    let reason =
+        if undecided.contains(&found.reason) { found.reason } else { ConditionReason::NoRules };
+    assert_eq!(of_protecting(&policy, &missed).reason, reason);
 }
 
 #[rstest]

@@ -2,7 +2,7 @@
 
 use netenf_api::Mode;
 use netenf_proposals::label_selector;
-use netenf_proposals::lifecycle::{Resource, State};
+use netenf_proposals::lifecycle::{Resource, State, count_rules};
 use netenf_proposals::text::workload;
 
 use super::{Cell, Columns, Row, RowId, direction_name, peer_name, port_range, uncovered};
@@ -25,7 +25,7 @@ pub(crate) fn row(object: &Resource, namespace: Option<&str>, new_rules: usize) 
         Cell::text(fields.state),
         Cell::count(uncovered::count_undecided(object)),
         Cell::Increase(new_rules),
-        Cell::count(object.evidence().iter().filter(|rule| !rule.refused).count()),
+        Cell::count(count_rules(object)),
         Cell::Age(object.learned_period().0.map(|time| time.0)),
     ];
     let tone = if fields.state == Mode::Protect.as_str() { Tone::Good } else { Tone::Plain };
