@@ -2517,7 +2517,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__demote)
-            opts="-l -k -n -A -s -v -h --selector --direction --namespace-selector --all --to --suspend --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -y -k -n -A -s -v -h --selector --direction --namespace-selector --all --to --suspend --yes --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

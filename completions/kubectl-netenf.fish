@@ -1146,6 +1146,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l all -d 'Demote all policies of the namespace'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l suspend -d 'Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s y -l yes -d 'Do not ask on a terminal before a whole namespace becomes proposals'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'

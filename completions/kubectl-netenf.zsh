@@ -1068,6 +1068,8 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '()--all[Demote all policies of the namespace]' \
 '(--to)--suspend[Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it]' \
+'-y[Do not ask on a terminal before a whole namespace becomes proposals]' \
+'--yes[Do not ask on a terminal before a whole namespace becomes proposals]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '-A[Work in all namespaces and ignore -n]' \

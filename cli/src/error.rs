@@ -38,7 +38,14 @@ struct Failure {
     message: String,
     causes: Vec<String>,
     hints: Vec<Advice>,
-    is_conflict: bool,
+    conflict: Option<Conflict>,
+}
+
+/// What another write has changed before the one that failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Conflict {
+    Object,
+    Status,
 }
 
 // === impl CommandError ===
@@ -86,7 +93,12 @@ impl CommandError {
 
     /// Whether a write failed because another one came first.
     pub(crate) fn is_conflict(&self) -> bool {
-        self.0.is_conflict
+        self.0.conflict.is_some()
+    }
+
+    /// Whether that other write changed only a status.
+    pub(crate) fn is_status_conflict(&self) -> bool {
+        self.0.conflict == Some(Conflict::Status)
     }
 
     /// The message, its causes and its hints in one line, with commands for `place`.
@@ -95,7 +107,8 @@ impl CommandError {
         hints.fold(self.text(), |line, hint| format!("{line}; {hint}"))
     }
 
-    fn text(&self) -> String {
+    /// The message and its causes in one line.
+    pub(crate) fn text(&self) -> String {
         self.0.causes.iter().fold(self.0.message.clone(), |text, cause| format!("{text}: {cause}"))
     }
 
@@ -105,7 +118,7 @@ impl CommandError {
             message: message.into(),
             causes: Vec::new(),
             hints: Vec::new(),
-            is_conflict: false,
+            conflict: None,
         }))
     }
 }
@@ -174,7 +187,8 @@ impl From<StoreError> for CommandError {
     fn from(error: StoreError) -> Self {
         let mut failure = Self::failed(error.to_string()).with_hint(error.next_step());
         failure.0.causes = causes(&error);
-        failure.0.is_conflict = error.is_conflict();
+        let conflict = if error.is_status_conflict() { Conflict::Status } else { Conflict::Object };
+        failure.0.conflict = error.is_conflict().then_some(conflict);
         failure
     }
 }
@@ -201,7 +215,7 @@ impl From<LoadError> for CommandError {
             InputErrorKind::NoWorkloads => Exit::Negative,
         };
         let (causes, hints) = (causes(&error), Vec::from_iter(error.hint.map(Advice::from)));
-        Self(Box::new(Failure { exit, message: error.message, causes, hints, is_conflict: false }))
+        Self(Box::new(Failure { exit, message: error.message, causes, hints, conflict: None }))
     }
 }
 

@@ -80,6 +80,30 @@ fn install_asks_for_certificates_and_drops_them_with_their_provider() {
         .ends(0, &["Calico enforces policies already"]);
 }
 
+#[test]
+fn a_change_from_istio_is_refused_with_steps_that_work() {
+    let cluster = Cluster::empty();
+    start(&cluster, "install --provider istio --image agent --timeout 0s").ends(0, &[]);
+    cluster.plane.admin().await_definitions().unwrap();
+    let create = |kind: &str| {
+        cluster.apply(&json!({
+            "apiVersion": "networkenforcer.kubewarden.io/v1alpha1", "kind": kind,
+            "metadata": {"name": "web", "namespace": "default"},
+            "spec": {"backend": "istio", "istio": {"selector": {"matchLabels": {"app": "web"}}}},
+        }));
+    };
+    let (change, deletion) = ("install --provider node --timeout 0s", "delete wnp,wnpp --all -A");
+    create("WorkloadNetworkPolicy");
+    start(&cluster, change).ends(1, &["nothing was changed", deletion]);
+    let arguments = cluster.kubectl("get deployments -n=netenf -o=jsonpath={..args}");
+    assert!(arguments.contains("--provider-name=istio"));
+
+    cluster.kubectl(deletion);
+    // The old agent learns until it is replaced.
+    create("WorkloadNetworkPolicyProposal");
+    start(&cluster, change).ends(0, &["from node", "once the new agent runs", deletion]);
+}
+
 fn changes_nothing(cluster: &Cluster) {
     start(cluster, "install").ends(2, &["add --image"]);
     Background::start(cluster.plane.admin().plugin("uninstall --dir policies"))

@@ -7,10 +7,11 @@ use netenf_workflow::Level;
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::wiring::StateArgs;
+use crate::output::{can_ask, pluralize};
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
+use crate::wiring::{StateArgs, retry};
 
 /// Take a policy one step back: from protect to monitor, or from monitor to a proposal
 ///
@@ -19,13 +20,13 @@ use crate::wiring::session::Session;
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Stop blocking, and continue to report violations
-  kubectl netenf demote deployment/web -n shop --dir policies
+  kubectl netenf demote deployment/web --to monitor -n shop --dir policies
 
   # Turn the policies of a workload into proposals again
   kubectl netenf demote deployment/web --to proposal -n shop --dir policies
 
   # Show what would change for all policies of a namespace
-  kubectl netenf demote --all -n shop --dir policies --dry-run")]
+  kubectl netenf demote --all --to monitor -n shop --dir policies --dry-run")]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -40,6 +41,9 @@ pub(crate) struct Args {
     /// Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it
     #[arg(long, conflicts_with = "to")]
     suspend: bool,
+    /// Do not ask on a terminal before a whole namespace becomes proposals
+    #[arg(short, long)]
+    yes: bool,
     #[command(flatten)]
     state: StateArgs,
     #[command(flatten)]
@@ -56,6 +60,14 @@ enum Target {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    // A second step back would go further than the first.
+    if args.to.is_none() {
+        return demote(global, args);
+    }
+    retry::on_status_change(|| demote(global, args))
+}
+
+fn demote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let namespace = args.selection.namespace()?;
     let named = namespace.map(|name| global.in_namespace(name));
     let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
@@ -78,7 +90,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Target::Monitor => DemotionTarget::Monitor,
         Target::Proposal => DemotionTarget::Proposal,
     });
-    let plan = netenf_workflow::demote(&session, &found, target)?;
+    let mut plan = netenf_workflow::demote(&session, &found, target)?;
+    let is_whole = namespace.is_some() || args.all || args.namespaces.is_given();
+    let proposals = plan.objects().filter(|object| object.as_proposal().is_some()).count();
+    if is_whole && proposals > 0 && !args.yes && can_ask() {
+        plan.warnings.push(Level::Warning.message(
+            "a proposal turns new traffic into rules; monitor mode (--to monitor) already blocks nothing",
+        ));
+        let action = format!("turn policies back into {}", pluralize(proposals, "proposal"));
+        session.confirm(&mut plan, &action)?;
+    }
     let exit = match namespace {
         Some(name) => session.execute_for_namespace(name, plan)?,
         None => session.execute(global, plan)?,

@@ -1,12 +1,10 @@
 //! `get`: lists proposals and policies.
 
 use clap::ValueEnum;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ListMeta;
-use netenf_api::{Mode, Provenance, RuleEvidence};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ListMeta, Time};
+use netenf_api::{ConditionType, Mode, Provenance, RuleEvidence};
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{
-    MatchedEvidence, State, end_of_trial, has_time_limit, rules_with_evidence,
-};
+use netenf_proposals::lifecycle::{State, count_rules, end_of_trial, has_time_limit};
 use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_store::{Resource, Stored};
 use serde::Serialize;
@@ -27,6 +25,7 @@ mod tree;
 /// new rules in that hour), ignored, monitor or protect. NEW counts the rules of that hour. UNCOVERED counts
 /// the connections that no rule allows; kept-blocked(N) are those that a user chose to leave denied.
 /// BLOCKED counts the denied attempts that nobody has decided, and TRIAL is the time left to confirm.
+/// For protect(not-enforced), the condition Enforced in -o yaml has the cause; without it, no agent runs.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # List everything in all namespaces
@@ -237,19 +236,32 @@ fn row(object: &Resource) -> Vec<String> {
         };
         if State::of(object) == State::Learning { rules.iter().filter(recent).count() } else { 0 }
     });
-    // A rule that a person has written has no evidence.
-    let written = rules_with_evidence(object);
-    let rule_count =
-        rules.len() + written.iter().filter(|rule| rule.evidence == MatchedEvidence::None).count();
+    let since = object.learned_period().0.or(object.metadata().creation_timestamp.as_ref());
     vec![
         object.key().name,
-        State::of(object).as_str().to_owned(),
-        rule_count.to_string(),
+        state(object).to_owned(),
+        count_rules(object).to_string(),
         uncovered(object),
         if new > 0 { format!("+{new}") } else { "0".to_owned() },
-        clock::age(seen),
-        clock::age(object.learned_period().0),
+        age(seen),
+        age(since),
     ]
+}
+
+/// Without a time the cell is empty: nothing was seen, or nothing was learned.
+fn age(time: Option<&Time>) -> String {
+    if time.is_some() { clock::age(time) } else { String::new() }
+}
+
+/// The state, with a mark if the spec says protect and the cluster does not follow it.
+fn state(object: &Resource) -> &'static str {
+    let is_in_cluster = object.metadata().uid.is_some();
+    let enforced = object.condition(ConditionType::Enforced.as_str());
+    let is_unenforced = enforced.map_or(is_in_cluster, |condition| condition.status == "False");
+    match State::of(object) {
+        State::Promoted(Mode::Protect) if is_unenforced => "protect(not-enforced)",
+        state => state.as_str(),
+    }
 }
 
 /// The number of open uncovered items, and of those that a user accepted.

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use std::{fs, io};
 
 use include_dir::{Dir, include_dir};
+use netenf_api::Backend;
 use netenf_client::{Agent, Connection};
 use netenf_objects::object::parse_objects;
 use netenf_objects::{Index, Plugin};
@@ -21,6 +22,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{agrees, can_ask, confirm, escaped, print, report, report_advice};
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
+use crate::wiring::other_backend;
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
 
@@ -137,6 +139,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             " begins to protect a namespace"
         ]);
     }
+    other_backend::warn_of_leftovers(&helm.cluster, backend_of(&answer));
     Ok(Exit::Done)
 }
 
@@ -158,7 +161,8 @@ impl Args {
         }))
     }
 
-    /// The chart's defaults for what was set for another provider.
+    /// The chart's defaults for what was set for another provider. Fails if the new one cannot
+    /// enforce the cluster's policies.
     fn outdated_values(&self, helm: &Helm, release: &Release) -> Result<Value, CommandError> {
         let folder = unpack(&default_connection(), DEFAULT_IMAGE).map_err(cannot_unpack)?;
         let planned = helm.try_query(
@@ -167,6 +171,11 @@ impl Args {
         let Some(wanted) = planned.as_ref().and_then(provider_of) else { return Ok(json!({})) };
         let status = ["status", &release.name, "--namespace", &release.namespace, "--output=json"];
         let running = helm.query("read the release", &status)?;
+        if let Some(backend) = planned.as_ref().map(backend_of)
+            && backend != backend_of(&running)
+        {
+            other_backend::refuse_change(&helm.cluster, backend)?;
+        }
         if provider_of(&running).is_none_or(|provider| provider == wanted) {
             return Ok(json!({}));
         }
@@ -230,8 +239,18 @@ impl Args {
 
 /// The provider that the chart chose for a release, as Helm prints it.
 fn provider_of(release: &Value) -> Option<&str> {
-    let (_, rest) = release["manifest"].as_str()?.split_once("--provider-name=")?;
+    argument_of(release, "--provider-name=")
+}
+
+fn argument_of<'a>(release: &'a Value, flag: &str) -> Option<&'a str> {
+    let (_, rest) = release["manifest"].as_str()?.split_once(flag)?;
     rest.split(|letter: char| !letter.is_ascii_lowercase()).next()
+}
+
+/// The backend of a release: that of its provider, unless the agent's arguments name one.
+fn backend_of(release: &Value) -> Backend {
+    let name = argument_of(release, "--backend=").or_else(|| provider_of(release));
+    if name == Some("istio") { Backend::Istio } else { Backend::Kubernetes }
 }
 
 /// Whether the release misses open connections, and the user has not decided about that.

@@ -16,6 +16,7 @@ use crate::output::{self, JsonFormat, escaped, pluralize, report};
 use crate::wiring::StateArgs;
 use crate::wiring::manifest;
 use crate::wiring::namespace_selection::NamespaceSelection;
+use crate::wiring::retry;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -126,6 +127,17 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    // These flags would also accept the new connection, which nobody has seen.
+    let accepts_any_connection = args.accept.contains(&CheckName::Traffic)
+        || args.accept_uncovered.iter().any(|id| id == "all");
+    // A script expects one document, and the first one is printed before the write.
+    if accepts_any_connection || args.output.is_some() {
+        return promote(global, args);
+    }
+    retry::on_status_change(|| promote(global, args))
+}
+
+fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let target = args.selection.namespace()?;
     args.check_state(target)?;
     let named = target.map(|name| global.in_namespace(name));

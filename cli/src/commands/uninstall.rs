@@ -78,7 +78,7 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
                 "warning: policies that keep denying connections: {}; only the agent can end that, so run ",
                 protecting.len()
             ),
-            Subcommand::Demote.with(["--all"]).in_all_namespaces(),
+            Subcommand::Demote.with(["--all", "--to", "monitor"]).in_all_namespaces(),
             " before you uninstall it"
         ]);
     }

@@ -34,7 +34,9 @@ fn prepare(command: &str) -> Environment {
         "check" => environment
             .write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/deploy/api:8080'}]"),
         "audit" => environment.write("../main/manifests/policy.yaml", POLICY),
-        "demote" => drop(environment.run_ok("promote --all -n shop --dir policies")),
+        "demote" => {
+            environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept quiet -n shop --dir policies");
+        }
         "ack" => {
             environment.run_ok("promote --all -n shop --dir policies");
             environment.run_ok(&format!("{learn} later.jsonl --dir policies"));

@@ -15,7 +15,7 @@ fn monitors_by_default() {
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (monitor)
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-ingress promoted (monitor)
     ----- stderr -----
-    undo with kubectl netenf demote deployment-web-egress deployment-web-ingress -n shop --dir policies
+    undo with kubectl netenf demote --to proposal deployment-web-egress deployment-web-ingress -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("get deployment/web -n shop --dir policies"), @"
     exit 0
@@ -48,7 +48,7 @@ fn reports_policies_that_are_already_in_the_mode() {
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --monitor --dir policies"), @"
     exit 0
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in protect mode; kubectl netenf demote -n shop --dir policies returns it to monitor mode
+    policy shop/statefulset-db-ingress is already in protect mode; kubectl netenf demote --to monitor -n shop --dir policies returns it to monitor mode
     ");
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --dir policies -o json"), @r#"
     exit 0
@@ -403,7 +403,7 @@ fn one_failure_does_not_prevent_monitoring_the_others() {
     policy shop/deployment-api-egress is already in monitor mode; --protect makes it deny connections
     error: cannot promote proposal shop/deployment-api-egress: a policy with this name already exists
     hint: compare both with kubectl netenf diff -n shop --dir policies; demote or delete the policy, or delete the proposal
-    undo with kubectl netenf demote deployment-api-ingress -n shop --dir policies
+    undo with kubectl netenf demote --to proposal deployment-api-ingress -n shop --dir policies
     ");
 }
 
@@ -415,7 +415,7 @@ fn all_is_limited_to_the_namespace() {
     ----- stdout -----
     workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-prometheus-egress promoted (monitor)
     ----- stderr -----
-    undo with kubectl netenf demote statefulset-prometheus-egress -n monitoring --dir policies
+    undo with kubectl netenf demote --to proposal statefulset-prometheus-egress -n monitoring --dir policies
     ");
     insta::assert_snapshot!(environment.run("promote --all --dir policies"), @"
     exit 0
@@ -427,7 +427,7 @@ fn all_is_limited_to_the_namespace() {
     shop/workloadnetworkpolicy.networkenforcer.kubewarden.io/statefulset-db-ingress promoted (monitor)
     ----- stderr -----
     policy monitoring/statefulset-prometheus-egress is already in monitor mode; --protect makes it deny connections
-    undo with kubectl netenf demote deployment-api-egress deployment-api-ingress deployment-web-egress deployment-web-ingress statefulset-db-ingress -n shop --dir policies
+    undo with kubectl netenf demote --to proposal deployment-api-egress deployment-api-ingress deployment-web-egress deployment-web-ingress statefulset-db-ingress -n shop --dir policies
     ");
 }
 

@@ -86,6 +86,12 @@ pub enum StoreError {
         /// The file or object.
         location: String,
     },
+    /// The object lists other undecided connections than when it was read, and has the same spec.
+    #[error("the status of the {key} changed since it was read")]
+    StatusChanged {
+        /// The object.
+        key: ResourceKey,
+    },
     /// The object to create exists.
     #[error("the {key} already exists in {location}")]
     Exists {
@@ -184,8 +190,18 @@ impl StoreError {
     pub fn is_conflict(&self) -> bool {
         match self {
             Self::Partial { cause, .. } => cause.is_conflict(),
-            Self::Changed { .. } | Self::Cluster { code: Some(409), .. } => true,
+            Self::Changed { .. }
+            | Self::StatusChanged { .. }
+            | Self::Cluster { code: Some(409), .. } => true,
             _ => false,
+        }
+    }
+
+    /// Whether that other write changed only a status.
+    pub fn is_status_conflict(&self) -> bool {
+        match self {
+            Self::Partial { cause, .. } => cause.is_status_conflict(),
+            other => matches!(other, Self::StatusChanged { .. }),
         }
     }
 
@@ -204,7 +220,9 @@ impl StoreError {
             }
             Self::Cluster { next_step, .. } => return next_step.clone(),
             Self::Partial { cause, .. } => return cause.next_step(),
-            Self::Changed { .. } => "check the change, then run the command again",
+            Self::Changed { .. } | Self::StatusChanged { .. } => {
+                "check the change, then run the command again"
+            }
             Self::Exists { .. } => "see it with `get`; delete or demote it first",
             Self::PathExists { .. } | Self::NotFile { .. } => {
                 "move it away, then run the command again"

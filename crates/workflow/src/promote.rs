@@ -199,7 +199,7 @@ impl PromoteRequest {
             (Mode::Protect, Mode::Protect) => Some("is already in protect mode".into()),
             (Mode::Protect, Mode::Monitor) => Some(advice![
                 "is already in protect mode; ",
-                Subcommand::Demote,
+                Subcommand::Demote.with(["--to", "monitor"]),
                 " returns it to monitor mode"
             ]),
             (Mode::Monitor, Mode::Protect) => None,
@@ -382,12 +382,11 @@ impl PromoteRequest {
     ) {
         let (mode, mut undo, mut unmonitored) = (self.mode, UndoCommands::new(), 0);
         for Promotion { stored, policy, .. } in promotions {
-            // One step back from protect mode is monitor mode.
             let skips_monitor = stored.object.as_proposal().is_some() && mode == Mode::Protect;
-            let demotion = if skips_monitor {
+            let demotion = if stored.object.as_proposal().is_some() {
                 Subcommand::Demote.with(["--to", "proposal"])
             } else {
-                Subcommand::Demote.into()
+                Subcommand::Demote.with(["--to", "monitor"])
             };
             unmonitored += usize::from(skips_monitor);
             undo.entry(demotion).or_default().push(policy.key());

@@ -175,7 +175,7 @@ fn protect_anyway() -> PromoteRequest {
 #[case::to_monitor(
     proposal(),
     PromoteRequest::default(),
-    "convert to monitor | [to monitor] | promoted (monitor) | undo with demote web -n shop"
+    "convert to monitor | [to monitor] | promoted (monitor) | undo with demote --to proposal web -n shop"
 )]
 #[case::already_monitors(
     policy(Mode::Monitor),
@@ -193,11 +193,11 @@ fn protect_anyway() -> PromoteRequest {
 #[case::from_monitor(
     policy(Mode::Monitor),
     protect_anyway(),
-    "replace protect | [to protect] | promoted (protect) | undo with demote web -n shop"
+    "replace protect | [to protect] | promoted (protect) | undo with demote --to monitor web -n shop"
 )]
 #[case::no_rules(without_rules(policy(Mode::Monitor)), protect_anyway(), "FAIL rules")]
 #[case::deny_all(without_rules(policy(Mode::Monitor)), PromoteRequest { deny_all: DenyAll::Accept, ..protect_anyway() },
-    "replace protect | [to protect] | promoted (protect) | undo with demote web -n shop")]
+    "replace protect | [to protect] | promoted (protect) | undo with demote --to monitor web -n shop")]
 #[case::unknown_item(proposal(), protect(&[], "u0000"),
     "refused: the selected policies have no uncovered connection with the id \"u0000\"")]
 fn plans_a_promotion(

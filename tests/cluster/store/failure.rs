@@ -15,18 +15,22 @@ use crate::objects::{policy, violation};
 use crate::proxy::proxied;
 
 #[rstest]
-#[case::counts("newer-counts", json!({"status": {"violationCount": 7}}), "protect")]
-#[case::label("newer-label", json!({"metadata": {"labels": {"team": "a"}}}), "protect")]
-#[case::rules("newer-rules", json!({"spec": {"kubernetes": {"egress": [{}]}}}), "monitor")]
-#[case::violation("newer-violation", json!({"status": {"violations": [violation(80)]}}), "monitor")]
+#[case::counts("newer-counts", json!({"status": {"violationCount": 7}}), "", 0, "")]
+#[case::label("newer-label", json!({"metadata": {"labels": {"team": "a"}}}), "", 0, "")]
+#[case::rules("newer-rules", json!({"spec": {"kubernetes": {"egress": [{}]}}}), "", 3, "changed since it was read")]
+#[case::violation("newer-violation", json!({"status": {"violations": [violation(80)]}}), "", 1, "203.0.113.7")]
+#[case::accepted("newer-accepted", json!({"status": {"violations": [violation(80)]}}), ",traffic", 3, "changed since it was read")]
 fn only_what_the_preflight_showed_is_enforced(
     #[case] namespace: &'static str,
     #[case] patch: Value,
-    #[case] mode: &str,
+    #[case] also_accepted: &str,
+    #[case] code: i32,
+    #[case] message: &str,
 ) {
     let (proxy, client) = proxied(namespace);
     let kubectl = Kubectl::new(admin(), namespace);
     kubectl.apply(&policy(NAME, "monitor"));
+    let patch: Value = patch.to_string().replace("shop", namespace).parse().unwrap();
     let change = move || {
         kubectl.patch(POLICY, &patch);
         kubectl.patch_status(POLICY, &patch);
@@ -38,9 +42,12 @@ fn only_what_the_preflight_showed_is_enforced(
         }
         Action::Pass
     });
-    let (code, message) =
-        if mode == "protect" { (0, "") } else { (3, "changed since it was read") };
-    User { client: &client, namespace }.expect(&format!("{PROTECT} --timeout 0s"), code, message);
+    let mode = if code == 0 { "protect" } else { "monitor" };
+    User { client: &client, namespace }.expect(
+        &format!("{PROTECT}{also_accepted} --timeout 0s"),
+        code,
+        message,
+    );
     let stored = kubectl.get(POLICY).unwrap();
     assert_eq!(stored["spec"]["mode"], mode);
     change();
@@ -56,7 +63,7 @@ fn a_refusal_changes_nothing_and_an_interruption_names_what_changed() {
         kubectl.apply(&policy(name, "protect"));
     }
     for (is_dry_run, message, first) in [
-        (true, "cannot change the policy partly-written/second", "protect"),
+        (true, "cannot change the policy partly-written/second", "protect(not-enforced)"),
         (false, "already changed: policy partly-written/first", "monitor"),
     ] {
         proxy.decide(move |request, stage| {
@@ -66,7 +73,7 @@ fn a_refusal_changes_nothing_and_an_interruption_names_what_changed() {
             if fails && stage == Stage::Request { Action::Cut } else { Action::Pass }
         });
         user.expect("demote --all", 3, message);
-        assert_eq!(user.column("get", "STATE"), [first, "protect"]);
+        assert_eq!(user.column("get", "STATE"), [first, "protect(not-enforced)"]);
     }
 }
 

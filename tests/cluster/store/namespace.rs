@@ -1,12 +1,16 @@
 //! A namespace goes from learning to confirmed protect mode, together with the agent.
 
+use std::sync::Once;
+
 use netenf_testkit::background::Background;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::control_plane::proxy::{Action, Proxy, Stage};
 use serde_json::{Value, json};
 
 use super::user::User;
-use crate::namespace::{Environment, Namespace};
+use crate::kubectl::Kubectl;
+use crate::namespace::{Environment, Namespace, POLICY};
+use crate::objects::{istio_policy, violation};
 
 /// Protects the shop at once, in a cluster without DNS and without a network plugin.
 const PROTECT: &str =
@@ -223,6 +227,67 @@ fn an_interrupted_promotion_cuts_nothing_and_the_same_command_finishes_it() {
     }
     user.expect(PROTECT_UNWATCHED, 0, "confirm namespace/shop");
     user.expect(CONFIRM, 0, "6 policies confirmed");
+}
+
+#[test]
+fn a_promotion_checks_again_after_a_late_violation_and_finishes() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    agent.stop();
+    let proxy = Proxy::start(&plane).unwrap();
+    let kubectl = Kubectl::new(plane.admin(), "shop");
+    kubectl.run("create serviceaccount owner");
+    kubectl.run(
+        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
+    );
+    let owner = plane.service_account("shop", "owner").unwrap();
+    let client = proxy.client(&owner).unwrap();
+    // A rule allows this connection by now, so the agent would list it only for a moment.
+    let mut late = violation(5432);
+    late["dest"] = json!({"kind": "Deployment", "namespace": "shop", "name": "db"});
+    let (once, status) = (Once::new(), json!({"status": {"violations": [late]}}));
+    proxy.decide(move |request, _| {
+        if request.method == "PUT" && !request.path.contains("dryRun") {
+            once.call_once(|| {
+                Kubectl::new(&owner, "shop").patch_status(POLICY, &status);
+            });
+        } else if once.is_completed() && request.path.contains("v1alpha1/workloadnetworkpolicies") {
+            Kubectl::new(&owner, "shop")
+                .patch_status(POLICY, &json!({"status": {"violations": null}}));
+        }
+        Action::Pass
+    });
+    let command = format!("{PROTECT_UNWATCHED} --timeout 0s");
+    User { client: &client, ..user }.expect(&command, 0, "checking again");
+    assert_eq!(user.column("get", "STATE"), ["protect(not-enforced)"; 6], "no agent runs");
+}
+
+#[test]
+fn a_direction_that_is_closed_on_purpose_has_an_age_and_no_warning() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    shop.kubectl.wait_for_condition("wnp/deployment-web-ingress", "WouldDeny", "True", "NoRules");
+    user.run(PROTECT_UNWATCHED);
+    user.run(CONFIRM);
+    assert!(user.column("get", "AGE").iter().all(|age| !age.starts_with('<')));
+    assert_eq!(shop.kubectl.run("get events --field-selector=reason=DeniesObserved -o name"), "");
+}
+
+#[test]
+fn policies_of_an_earlier_provider_are_marked_and_stop_the_promotion() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    shop.kubectl.apply(&istio_policy("earlier", "protect"));
+    shop.kubectl.wait_for_condition("wnp/earlier", "Enforced", "False", "OtherBackend");
+    assert_eq!(user.column("get earlier", "STATE"), ["protect(not-enforced)"]);
+    for command in ["promote namespace/shop", PROTECT_UNWATCHED] {
+        user.expect(command, 1, "delete them with kubectl delete wnp/earlier -n shop");
+    }
+    shop.kubectl.run("delete wnp/earlier");
+    user.run(PROTECT_UNWATCHED);
 }
 
 /// Learns that `web` calls `db`, and monitors both.

@@ -56,6 +56,8 @@ fn verbs_print_the_same_for_both_stores() {
             let (code, text) = run(&words, store);
             // Hints repeat the flag that selects the folder.
             let text = text.replace(&format!(" {folder}"), "");
+            // This cluster has no agent.
+            let text = text.replace("(not-enforced)", "");
             // In a cluster the window starts with each object, and the addresses of a name share a line.
             let lines =
                 text.lines().filter(|line| !line.contains(" window ") && !line.contains(".com("));

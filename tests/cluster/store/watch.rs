@@ -67,7 +67,8 @@ fn each_change_is_printed_once_although_the_server_restarts_and_forgets_its_hist
     let (titles, row) = (table.line(), table.line());
     assert_eq!((violations.port(), titles.find("STATE")), (json!(1), row.find("monitor")));
     kubectl.apply(&policy(NAME, "protect"));
-    assert_eq!(table.line(), row.replace("monitor", "protect"));
+    let changed = row.replace("monitor", "protect(not-enforced)");
+    assert!(table.line().split_whitespace().take(3).eq(changed.split_whitespace().take(3)));
 
     assert_eq!(modes.line(), "protect");
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use netenf_analysis::endpoint::parse_workload;
 use netenf_api::{ConditionType, Direction, Mode};
-use netenf_proposals::lifecycle::{MatchedEvidence, RuleWithEvidence, State, rules_with_evidence};
+use netenf_proposals::lifecycle::{MatchedEvidence, RuleWithEvidence, rules_with_evidence};
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::text::{PeerNames, port_text};
 use netenf_store::Resource;
@@ -64,7 +64,7 @@ impl TreeArgs {
             children.extend(filter.uncovered(object, &workload));
             if !children.is_empty() || !self.has_filter() {
                 children.extend(native_policy(object));
-                let label = format!("{} ({})", key.name, State::of(object).as_str());
+                let label = format!("{} ({})", key.name, super::state(object));
                 workloads.entry(workload).or_default().push(TreeNode { label, children });
             }
         }

@@ -1,5 +1,6 @@
 //! `promote namespace/NAME`: monitors or protects a namespace as a whole.
 
+use netenf_analysis::preflight::CheckName;
 use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
 use netenf_proposals::advice;
@@ -14,6 +15,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, report_advice};
 use crate::wiring::connections::{ConnectionJson, Undecided};
 use crate::wiring::namespace_report::print_checks;
+use crate::wiring::other_backend;
 use crate::wiring::session::Session;
 
 /// How long a trial lasts without `--revert-after`, in seconds.
@@ -44,6 +46,16 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<E
     if args.protect { protect(global, args, namespace) } else { monitor(global, args, namespace) }
 }
 
+fn open(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Session, CommandError> {
+    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    other_backend::refuse_promotion(
+        global.cluster.as_ref(),
+        &session.listing().objects,
+        namespace,
+    )?;
+    Ok(session)
+}
+
 fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
     if args.dns_proxy && global.cluster.is_none() {
         return Err(CommandError::usage("--dns-proxy needs the agent, and a folder has none")
@@ -52,7 +64,7 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
                 " prints a policy for it"
             ]));
     }
-    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    let session = open(global, args, namespace)?;
     let traffic = session.expected_traffic(&args.state, global)?;
     let mut result =
         netenf_workflow::monitor_namespace(&session, namespace, &args.request(), &traffic)?;
@@ -166,7 +178,7 @@ fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     }
     if !result.undecided.is_empty() || result.plan.failed_checks().next().is_some() {
         global.reporter.send(std::mem::take(&mut result.plan.warnings));
-        return Err(refusal(global, &result, namespace));
+        return Err(refusal(global, &session, &result, namespace));
     }
     let is_changed = !result.plan.operations.is_empty();
     let exit = session.execute_for_namespace(namespace, result.plan)?;
@@ -194,7 +206,7 @@ fn plan_protection(
     args: &Args,
     namespace: &str,
 ) -> Result<(Session, NamespacePlan), CommandError> {
-    let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    let session = open(global, args, namespace)?;
     let traffic = session.preflight_traffic(&args.state, global)?;
     let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| TRIAL));
     let request =
@@ -203,13 +215,24 @@ fn plan_protection(
     Ok((session, result))
 }
 
-fn refusal(global: &GlobalArgs, result: &NamespacePlan, namespace: &str) -> CommandError {
-    let error = CommandError::negative(format!("no policy of {namespace} was promoted"));
-    let is_early = result
-        .plan
-        .failed_checks()
-        .any(|(_, check)| check.name == netenf_analysis::preflight::CheckName::Window);
-    if is_early && global.cluster.is_some() && result.missing_time > 0 {
+fn refusal(
+    global: &GlobalArgs,
+    session: &Session,
+    result: &NamespacePlan,
+    namespace: &str,
+) -> CommandError {
+    let protects_in_part = session.listing().objects.iter().any(|stored| {
+        stored.object.mode() == Some(Mode::Protect) && stored.object.key().namespace == namespace
+    });
+    let further = if protects_in_part { " further" } else { "" };
+    let error = CommandError::negative(format!("no{further} policy of {namespace} was promoted"));
+    let fails = |name| result.plan.failed_checks().any(|(_, check)| check.name == name);
+    if fails(CheckName::Restart) && global.cluster.is_none() {
+        return error.with_hint(
+            "follow the steps above, learn the new flows with the new pods in --cluster-state, and repeat the command",
+        );
+    }
+    if fails(CheckName::Window) && global.cluster.is_some() && result.missing_time > 0 {
         let time = time_after(result.missing_time);
         return error
             .with_hint(format!("follow the steps above, and repeat the command after {time}"));

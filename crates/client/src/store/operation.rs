@@ -55,16 +55,27 @@ pub(super) fn plan(
     changes.iter().map(operation).collect()
 }
 
-/// Whether the change from `before` to `after` still does to `current` what the user was shown.
-pub(super) fn is_applicable(before: &Resource, after: &Resource, current: &Resource) -> bool {
+/// Fails unless the change from `before` to `after` still does to `current` what the user was shown.
+pub(super) fn check_applicable(
+    before: &Resource,
+    after: &Resource,
+    current: &Resource,
+) -> Result<(), StoreError> {
     let protects = |object: &Resource| object.mode() == Some(Mode::Protect);
     let starts_to_deny = protects(after) && !protects(before);
     let only_suspends = before.suspension().is_none() && after.suspension().is_some();
     let copies_violations = before.as_policy().is_some() && after.as_proposal().is_some();
-    current.metadata().uid == before.metadata().uid
-        && (current.has_same_spec(before) || only_suspends)
-        && (!copies_violations || unresolved(current) == unresolved(before))
-        && (!starts_to_deny || unresolved(current).is_subset(&unresolved(before)))
+    let is_same_object = current.metadata().uid == before.metadata().uid
+        && (current.has_same_spec(before) || only_suspends);
+    if !is_same_object {
+        return Err(changed(&before.key()));
+    }
+    if (copies_violations && unresolved(current) != unresolved(before))
+        || (starts_to_deny && !unresolved(current).is_subset(&unresolved(before)))
+    {
+        return Err(StoreError::StatusChanged { key: before.key() });
+    }
+    Ok(())
 }
 
 /// Applies the change from `before` to `after` to `document`, which is `current` as JSON. Only the

@@ -13,7 +13,7 @@ use netenf_store::{Resource, ResourceKey, StoreError, Version};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::operation::{Operation, changed, is_applicable, rebase};
+use super::operation::{Operation, changed, check_applicable, rebase};
 use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::resource::{self, send};
@@ -150,10 +150,9 @@ impl Writer<'_> {
     ) -> Result<(Resource, Value), StoreError> {
         let key = before.key();
         let document = resource::get(self.connection, &key)?.unwrap_or_default();
-        let current = Resource::deserialize(&document).ok().filter(|current| {
-            is_applicable(before, after, &resource::with_decisions(current.clone()))
-        });
-        Ok((current.ok_or_else(|| changed(&key))?, document))
+        let current = Resource::deserialize(&document).map_err(|_| changed(&key))?;
+        check_applicable(before, after, &resource::with_decisions(current.clone()))?;
+        Ok((current, document))
     }
 
     fn create(self, object: &Resource) -> Result<Value, ClientError> {

@@ -201,12 +201,14 @@ fn proposal(
 fn commands(cluster: &Cluster<'_>, link: &Link<'_>) -> Vec<String> {
     let (input, edge) = (cluster.input, &link.edge);
     let allow = link.violations.iter().filter_map(|(violation, namespace)| {
-        let (verb, object) = if violation.is_unexpected() {
-            (Subcommand::Demote, violation.decided_by.as_ref()?.name.as_deref()?)
+        let (verb, mut words) = if violation.is_unexpected() {
+            let policy = violation.decided_by.as_ref()?.name.as_deref()?;
+            (Subcommand::Demote, vec![policy, "--to", "monitor"])
         } else {
-            (Subcommand::Allow, violation.id.as_str())
+            (Subcommand::Allow, vec![violation.id.as_str()])
         };
-        Some(command(verb, &[object, "-n", (*namespace)?], &[&input.store_flags]))
+        words.extend(["-n", (*namespace)?]);
+        Some(command(verb, &words, &[&input.store_flags]))
     });
     let mut commands: Vec<String> = allow.collect();
     let end = |peer: &Peer, member: Option<usize>| match (

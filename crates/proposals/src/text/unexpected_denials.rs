@@ -10,7 +10,7 @@ use crate::text::{Advice, Subcommand};
 /// What a person can do about unexpected denials.
 pub fn unexpected_denial_hint() -> Advice {
     advice![
-        Subcommand::Demote.with(["POLICY"]),
+        Subcommand::Demote.with(["POLICY", "--to", "monitor"]),
         " ends the blocking; compare the rule with ",
         Subcommand::Flows.with(["--verdict", "denied"]),
         ", correct it, and then run ",

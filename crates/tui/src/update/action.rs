@@ -51,7 +51,7 @@ fn dispatch(model: &mut Model, action: Action) {
         Action::Resolve => change::check_selection(model, Verb::Allow),
         Action::Write => change::preview_write(model),
         Action::Promote => change::promote(model),
-        Action::Demote => change::check_selection(model, Verb::Demote(None)),
+        Action::Demote => change::demote(model),
         Action::Acknowledge => change::acknowledge(model),
         Action::Undo if model.last_promotion.is_some() => change::undo_promotion(model),
         Action::Undo => decide::undo(model),

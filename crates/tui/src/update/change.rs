@@ -61,6 +61,15 @@ pub(super) fn check_selection(model: &mut Model, verb: Verb) {
     }
 }
 
+/// The shown command names monitor mode, so that a copy of it never goes a second step back.
+pub(super) fn demote(model: &mut Model) {
+    let Some(mut command) = for_selection(model, Verb::Demote(None)) else { return };
+    if command.objects.iter().all(|object| object.mode() == Some(Mode::Protect)) {
+        command.verb = Verb::Demote(Some(DemotionTarget::Monitor));
+    }
+    check(model, command);
+}
+
 pub(super) fn acknowledge(model: &mut Model) {
     let Some(command) = for_selection(model, Verb::Acknowledge) else { return };
     let count = pluralize(command.connections.len(), "connection");
