@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use crate::environment::{Environment, NOW};
 
+mod ambient;
 mod new_workloads;
 mod reports;
 mod rows;
@@ -354,4 +355,42 @@ fn a_terminal_asks_about_each_connection() {
     tmux.await_text("namespace/shop: 10 policies promoted (protect)");
     assert!(is_allowed(&environment, "deploy/web", "api.example.com:443"));
     assert!(!is_allowed(&environment, "deploy/web", "sts/db:9999"));
+}
+
+#[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
+fn a_terminal_is_asked_before_a_namespace_becomes_proposals() {
+    let environment = monitored();
+    let before = environment.files("policies");
+    let Some(tmux) = Tmux::start(160, 50) else { return };
+    tmux.install(Path::new(env!("CARGO_BIN_EXE_kubectl-netenf")));
+    let demote = "demote namespace/shop --dir policies";
+    tmux.run(&format!("cd {} && netenf {demote}", environment.path(".").display()));
+    tmux.await_text("turn policies back into 10 proposals? [y/N]");
+    tmux.enter("n");
+    tmux.await_text("nothing was changed");
+    assert_eq!(environment.files("policies"), before);
+    assert!(environment.run_ok(demote).contains("10 policies demoted (proposal)"));
+}
+
+#[test]
+fn a_policy_without_a_proposal_has_no_unknown_age() {
+    let table = monitored().run_ok("get -n shop --dir policies");
+    assert!(table.contains("statefulset-db-egress") && !table.contains("<unknown>"), "{table}");
+}
+
+#[rstest]
+fn both_directions_of_a_workload_need_the_same_restart(
+    #[values("cilium", "calico")] network: &str,
+    #[values("namespace/shop", "--all -n shop")] selection: &str,
+) {
+    let command = format!("promote {selection} --protect --dir policies --dry-run -o json");
+    let report: Value = monitored_network(network).run(&command).stdout.parse().unwrap();
+    let items = report["items"].as_array().unwrap();
+    let workloads = |direction: &str| -> Vec<&str> {
+        let with_restart = items.iter().filter(|item| item.to_string().contains("\"restart\""));
+        with_restart.filter_map(|item| item["name"].as_str()?.strip_suffix(direction)).collect()
+    };
+    assert!(!workloads("-ingress").is_empty(), "{report}");
+    assert_eq!(workloads("-egress").len(), workloads("-ingress").len(), "{report}");
 }

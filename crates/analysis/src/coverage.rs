@@ -78,6 +78,7 @@ pub fn unwatched(index: &Index, object: &Resource) -> BTreeSet<Unwatched> {
 #[derive(Debug)]
 pub struct NamespaceCoverage {
     since: Option<Time>,
+    first_connection: Option<Time>,
     gaps: Vec<Gap>,
 }
 
@@ -91,7 +92,9 @@ impl NamespaceCoverage {
             }
         }
         let starts = objects.iter().filter_map(|object| object.learned_period().0);
-        Self { since: starts.min().cloned(), gaps }
+        let rules = objects.iter().flat_map(|object| object.evidence());
+        let first_connection = rules.filter_map(|rule| rule.first_seen.as_ref()).min().cloned();
+        Self { since: starts.min().cloned(), first_connection, gaps }
     }
 
     /// `object`, with the start and the gaps of its namespace if it is a policy that learned nothing.
@@ -102,6 +105,10 @@ impl NamespaceCoverage {
         let mut policy = policy.clone();
         let status = policy.status.get_or_insert_default();
         status.learned_since = self.since.clone().or(policy.metadata.creation_timestamp.clone());
+        // A folder stores no time of creation, and its recording may be older than the namespace.
+        if policy.metadata.creation_timestamp.is_none() {
+            policy.metadata.creation_timestamp.clone_from(&self.first_connection);
+        }
         let is_silent = object.listed_violations().next().is_none();
         for mut gap in self.gaps.iter().cloned() {
             // A log has no lines of the pods that it cannot see, so their silence shows nothing.

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use ipnet::IpNet;
 use netenf_api::PeerRef;
+use netenf_learn::mesh::AMBIENT_PROBES;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::translation;
 use netenf_policy::address_range::private_blocks;
-use netenf_policy::{Labels, Peer, PodSet};
+use netenf_policy::{Action, Labels, Peer, PodSet, Policy};
 use netenf_proposals::lifecycle::{AllowedPeer, Resource, has_rules, rules_with_evidence};
 
 use crate::query::qualified_name;
@@ -49,11 +51,23 @@ pub fn find_misfits(index: &Index, object: &Resource) -> BTreeSet<Misfit> {
         }
     }
     let pods = &policy.subject.pods;
-    if !has_rules(object) && !pods.is_empty() && pods.matches(&Labels::default()) {
+    let is_closed = !has_rules(object) || (policy.egress.is_none() && !admits_clients(&policy));
+    if is_closed && !pods.is_empty() && pods.matches(&Labels::default()) {
         let existing = index.selected_by(&object.key().namespace.into(), pods);
         misfits.extend(existing.iter().map(qualified_name).map(Misfit::Isolated));
     }
     misfits
+}
+
+/// Whether an ingress rule admits more than the kubelet's probes.
+pub fn admits_clients(policy: &Policy) -> bool {
+    let probes = AMBIENT_PROBES.map(IpNet::from);
+    let is_probe = |peer: &Peer| match peer {
+        Peer::Networks { blocks, .. } => blocks.iter().all(|block| probes.contains(block)),
+        _ => false,
+    };
+    let mut rules = policy.ingress.iter().flatten();
+    rules.any(|rule| rule.action == Action::Accept && !rule.peers.iter().all(is_probe))
 }
 
 fn of_principal(index: &Index, principal: &str) -> Option<Misfit> {

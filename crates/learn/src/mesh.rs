@@ -38,6 +38,23 @@ pub const LINKERD_INJECT: &str = "linkerd.io/inject";
 /// The label or annotation by which a pod asks for Istio's sidecar, or refuses it.
 pub const ISTIO_INJECT: &str = "sidecar.istio.io/inject";
 
+/// The TCP port of istiod from which a sidecar gets its certificate and its configuration.
+pub const ISTIOD_PORT: u16 = 15012;
+
+/// The labels that the pods of all revisions of istiod have.
+pub fn istiod_labels() -> Labels {
+    Labels::from_iter([("app", "istiod")])
+}
+
+/// The namespace and name of the service account in a mesh identity.
+pub fn parse_service_account(identity: &str) -> Option<(&str, &str)> {
+    let mut parts = identity.split('/').skip(1);
+    match [parts.next()?, parts.next()?, parts.next()?, parts.next()?] {
+        ["ns", namespace, "sa", name] if parts.next().is_none() => Some((namespace, name)),
+        _ => None,
+    }
+}
+
 /// Decides as the injection webhook of Istio does. The annotation can only refuse a sidecar.
 pub fn gets_istio_sidecar(
     pod: &Labels,

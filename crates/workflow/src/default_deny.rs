@@ -92,8 +92,8 @@ pub(crate) fn leaving_out(
     if after == before { policy.clone() } else { with_selector(policy, render::selector(&after)) }
 }
 
-/// Closes the future workloads of a namespace, except for lookups. Pods that are known now stay as
-/// they are, also those without a policy.
+/// Closes the future workloads of a namespace, except for lookups and probes. Pods that are known now
+/// stay as they are, also those without a policy.
 pub(crate) fn close_new_workloads(
     store: &impl StoreView,
     namespace: &str,
@@ -104,7 +104,7 @@ pub(crate) fn close_new_workloads(
     let objects = || store.objects().iter().map(|stored| &stored.object);
     let with_policies = labels_of_workloads(objects(), namespace);
     let known = LazyCell::new(|| known_pods(traffic, namespace, with_policies.clone()));
-    let lookups = new_policy::dns_rules(objects(), &traffic.index);
+    let infrastructure = new_policy::Infrastructure::new(objects(), &traffic.index);
     let (mut changed, mut open_labels) = (Vec::new(), BTreeSet::new());
     for (name, direction) in POLICIES {
         let stored = store.find(&ResourceKey::policy(namespace, name));
@@ -131,7 +131,7 @@ pub(crate) fn close_new_workloads(
             policy = with_selector(&policy, render::selector(&pods));
             lifecycle::set_time_limit(&mut policy, revert_after);
         }
-        new_policy::allow_lookups(&mut policy, &lookups);
+        infrastructure.add_to(&mut policy);
         if stored.is_none_or(|stored| !stored.object.has_same_spec(&policy)) {
             changed.push(policy);
         }
@@ -153,7 +153,8 @@ pub(crate) fn close_new_workloads(
 pub(crate) fn warn_if_closed(store: &impl StoreView, namespace: &str, plan: &mut Plan) {
     let names: Vec<String> = in_force(store, namespace).map(|policy| policy.key().name).collect();
     if !names.is_empty() {
-        let command = Subcommand::Demote.with(names).in_namespace(namespace);
+        let command =
+            Subcommand::Demote.with(names).with(["--to", "monitor"]).in_namespace(namespace);
         let warning = Level::Warning.message("new workloads stay closed by an earlier promotion");
         plan.warnings.push(warning.with_hint(advice!["open them with ", command]));
     }

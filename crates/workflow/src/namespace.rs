@@ -29,6 +29,7 @@ use crate::store_view::StoreView;
 
 mod dns_proxy;
 mod missing_policy;
+mod summary;
 
 pub use dns_proxy::{UnnamedServers, turn_on_dns_proxy};
 use missing_policy::MissingPolicies;
@@ -91,6 +92,7 @@ pub fn monitor_namespace<S: StoreView>(
         plan.add_result(policy.key(), "created without a proposal (monitor)");
         plan.write(store, policy.clone(), Verb::Promote, "to monitor");
     }
+    plan.warnings.extend(summary::warnings(&traffic.index, &all));
     open_for_monitoring(store, namespace, &all, &mut plan);
     Ok(NamespacePlan { plan, undecided, missing_time, unnamed_servers })
 }
@@ -157,6 +159,7 @@ pub fn protect_namespace<S: StoreView>(
     let Preflight { checks, warnings: notes } =
         request.run_preflight(store, store.objects(), traffic, &candidates);
     let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
+    plan.warnings.extend(summary::warnings(&traffic.index, &neighbors));
     let has_flows = neighbors.iter().copied().any(has_flows);
     for (object, mut checks) in watched.iter().zip(checks) {
         if !has_flows {

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_api::{Backend, PeerRef};
-use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_api::{Backend, PeerRef, Provenance};
+use netenf_learn::{ClusterLookup as _, Timestamp, Workload};
 use netenf_objects::time::observation_time;
 use netenf_objects::{Index, OpenConnections};
 use netenf_proposals::lifecycle::Resource;
@@ -50,7 +50,7 @@ pub fn find_blind_spots(
             .as_ref()
             .is_some_and(|listed| pods.details.iter().all(|pod| listed.details.contains(pod)))
     };
-    let pods = old_pods(index, object).filter(|pods| misses_open && !is_listed(pods));
+    let pods = old_pods(index, object, coverage).filter(|pods| misses_open && !is_listed(pods));
     let checks = [
         source.and_then(silence),
         unwatched(coverage),
@@ -98,19 +98,28 @@ fn silence(source: &LiveSource) -> Option<Check> {
 }
 
 /// A connection is no older than the pods at its ends, so a restart of one end shows all of them.
-fn old_pods(index: &Index, object: &Resource) -> Option<Check> {
+fn old_pods(index: &Index, object: &Resource, coverage: &Coverage) -> Option<Check> {
     let workload = target(object)?;
+    let learned_since = object.learned_period().0;
+    let created_at = object.metadata().creation_timestamp.as_ref();
     let (reported, since) = match object.backend() {
         Backend::Kubernetes => {
-            (index.network_plugin()?.open_connections?, object.learned_period().0?)
+            (index.network_plugin()?.open_connections?, learned_since.or(created_at))
         }
         // ztunnel logs a connection at its end, so the first pods of a workload must have ended.
+        // A rule that a person added after a restart must not ask for another one.
         Backend::Istio => {
-            let first = object.evidence().iter().filter_map(|rule| rule.first_seen.as_ref()).min();
-            (OpenConnections::Unreported, first?)
+            let learned =
+                object.evidence().iter().filter(|rule| rule.provenance != Provenance::Manual);
+            let first = learned.filter_map(|rule| rule.first_seen.as_ref()).min();
+            (OpenConnections::Unreported, first.or(created_at).or(learned_since))
         }
     };
-    let pods = index.pods_older_than(&workload, observation_time(since)?, reported);
+    let since = match since {
+        Some(time) => observation_time(time)?,
+        None => Timestamp::from_seconds(coverage.time.periods().first()?.0),
+    };
+    let pods = index.pods_older_than(&workload, since, reported);
     let message = "pods that may have open connections which the source does not report";
     restart(&workload, message, &pods)
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use crate::cluster_lookup::ClusterLookup;
 use crate::identity::{Identity, Workload};
 use crate::learner::Learner;
+use crate::mesh::parse_service_account;
 use crate::name::without_search_domain;
 use crate::observation::Network;
 use crate::peer_type::PeerType;
@@ -177,15 +178,6 @@ pub(super) fn from_workload(workload: &Workload) -> Peer {
         namespace: Some(workload.namespace.clone()),
         name: Some(workload.name.clone()),
         ..Peer::default()
-    }
-}
-
-/// The namespace and name of the service account in a mesh identity.
-pub(super) fn parse_service_account(identity: &str) -> Option<(&str, &str)> {
-    let mut parts = identity.split('/').skip(1);
-    match [parts.next()?, parts.next()?, parts.next()?, parts.next()?] {
-        ["ns", namespace, "sa", name] if parts.next().is_none() => Some((namespace, name)),
-        _ => None,
     }
 }
 

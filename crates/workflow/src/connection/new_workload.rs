@@ -114,7 +114,7 @@ fn take_place<S: StoreView>(
         let pods = own_pods(store, index, (subject, workload))?;
         let mut policy = new_policy::for_workload(workload, Backend::Kubernetes, direction, pods);
         let objects = store.objects().iter().map(|stored| &stored.object);
-        new_policy::allow_lookups(&mut policy, &new_policy::dns_rules(objects, index));
+        new_policy::Infrastructure::new(objects, index).add_to(&mut policy);
         policy
     };
     if policy.mode() < Some(mode) {

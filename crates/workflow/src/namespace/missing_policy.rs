@@ -19,7 +19,7 @@ use crate::store_view::StoreView;
 
 /// What a namespace lacks before all of its directions can be closed.
 pub(super) struct MissingPolicies {
-    /// Policies in monitor mode that allow only lookups.
+    /// Policies in monitor mode that allow only what each pod needs.
     pub(super) policies: Vec<Resource>,
     /// What stays open all the same.
     pub(super) warnings: Vec<UserMessage>,
@@ -59,7 +59,8 @@ impl MissingPolicies {
         let ignored = own.iter().filter(|object| object.is_ignored());
         let mut open: BTreeSet<String> =
             ignored.map(|object| format!("{} (ignored)", object.key().name)).collect();
-        let (mut policies, lookups) = (Vec::new(), new_policy::dns_rules(objects(), index));
+        let infrastructure = new_policy::Infrastructure::new(objects(), index);
+        let mut policies = Vec::new();
         for workload in &workloads {
             for &direction in directions {
                 if targets.contains(&(&*workload.kind, &*workload.name, direction))
@@ -69,7 +70,7 @@ impl MissingPolicies {
                 }
                 match closing_policy(index, workload, backend, direction) {
                     Ok(mut policy) => {
-                        new_policy::allow_lookups(&mut policy, &lookups);
+                        infrastructure.add_to(&mut policy);
                         policies.push(policy);
                     }
                     Err(cause) => {
@@ -106,7 +107,11 @@ fn limits_of_istio(objects: &[&Resource]) -> UserMessage {
         );
     }
     let command = Subcommand::Install.with(["--provider", "node"]);
-    Level::Warning.message(text).with_hint(advice!["NetworkPolicies close these; use ", command])
+    Level::Warning.message(text).with_hint(advice![
+        "NetworkPolicies close these; ",
+        command,
+        " says how to change to them"
+    ])
 }
 
 /// The workloads of the namespace that have pods or will get some. Fails if there are none.

@@ -17,6 +17,7 @@ use crate::identity::{Identity, WorkloadSelector};
 use crate::label::looks_generated;
 use crate::learner::Learner;
 use crate::mesh::Tunnel;
+use crate::mesh::parse_service_account;
 use crate::observation::{Direction, Network};
 use crate::peer_type::PeerType;
 use crate::proposal::{FIRST_EPHEMERAL_PORT, Peer, Provenance, RulePeer, summarize_workloads};
@@ -191,7 +192,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
     /// Names the other workloads that a rule for the peer also allows.
     fn note_also_allowed(&self, peer: u32) -> Option<Arc<str>> {
         if let Identity::Account(account) = &self.learner.identities[peer as usize].identity {
-            let (namespace, account) = peer::parse_service_account(account)?;
+            let (namespace, account) = parse_service_account(account)?;
             let users = self.learner.cluster.workloads_of_account(namespace, account);
             let is_shared = users.len() > 1;
             return is_shared

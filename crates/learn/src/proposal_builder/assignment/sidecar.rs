@@ -6,7 +6,7 @@ use super::Assigner;
 use crate::cluster_lookup::ClusterLookup;
 use crate::config::PeerKind;
 use crate::identity::Workload;
-use crate::mesh::linkerd_control_plane;
+use crate::mesh::{ISTIOD_PORT, istiod_labels, linkerd_control_plane};
 use crate::proposal::RulePeer;
 use crate::proposal_builder::draft::Draft;
 use crate::proposal_builder::peer;
@@ -14,7 +14,6 @@ use crate::proposal_builder::peer;
 const CONTROL_PLANE_NOTE: &str = "Linkerd's proxy does not start without its control plane";
 
 const ISTIOD_NOTE: &str = "Istio's sidecar does not start without istiod";
-const ISTIOD_PORT: u16 = 15012;
 
 impl<D: ClusterLookup> Assigner<'_, D> {
     /// Whether the pods of both identities have the proxy.
@@ -29,7 +28,7 @@ impl<D: ClusterLookup> Assigner<'_, D> {
         else {
             return;
         };
-        let selector = Selector::of_labels([("app", "istiod")].into_iter().collect());
+        let selector = Selector::of_labels(istiod_labels());
         let rule = RulePeer::Pods { namespace: istiod.namespace.clone(), selector };
         draft.add_infrastructure(
             rule,
