@@ -6,7 +6,7 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
-use netenf_analysis::recorded_traffic::{RecordedTraffic, Timeline};
+use netenf_analysis::recorded_traffic::{RecordedTraffic, SavedEdge, Timeline, read_edges};
 use netenf_api::{Direction, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
@@ -15,12 +15,10 @@ use netenf_objects::time::{api_time, earlier, later};
 use netenf_proposals::render;
 use serde::{Deserialize, Serialize};
 
-mod edge;
 mod files;
 mod parts;
 mod record;
 
-use edge::SavedEdge;
 pub(crate) use files::StateFiles;
 
 /// Every command reads the whole state, and a malicious recording can have any number of names.
@@ -61,7 +59,7 @@ pub(crate) struct LearnedState {
     /// The last reported state of each node.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) nodes: BTreeMap<String, String>,
-    #[serde(deserialize_with = "edge::read_edges", skip_serializing_if = "Vec::is_empty")]
+    #[serde(deserialize_with = "read_edges", skip_serializing_if = "Vec::is_empty")]
     edges: Vec<SavedEdge>,
     #[serde(rename = "unplaced", skip_serializing_if = "Vec::is_empty")]
     pub(crate) unassigned: Vec<Unassigned>,
@@ -175,6 +173,8 @@ impl LearnedState {
         let timeline = Timeline::Recordings(self.recorded());
         RecordedTraffic {
             edges,
+            denied: Vec::new(),
+            table_gaps: BTreeMap::new(),
             index,
             timeline,
             is_complete: self.dropped.edges == 0,

@@ -7,6 +7,7 @@ use netenf_api::{FlowSourceStatus, PeerRef};
 use netenf_learn::label;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
+use netenf_objects::time::api_time;
 use netenf_policy::Selector;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
@@ -16,19 +17,35 @@ use crate::preflight::{DeclaredConnection, LiveSource};
 use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
+mod gap;
+mod saved_edge;
+mod table;
 
 pub use evidence::subject;
+pub use gap::{GapCause, TableGap};
+pub use saved_edge::{SavedEdge, SavedEndpoint, read_edges};
+pub use table::{DecodeError, KnownRows, SavedTable, namespaces_of};
+
+/// The seconds by which a violation may be later than a table that the agent still writes.
+const MAX_TABLE_LAG: i64 = 3_600;
+
+/// The table of each namespace that was asked for, or why there is none.
+pub type Tables = BTreeMap<String, Result<SavedTable, GapCause>>;
 
 /// Recorded connections, and the objects that they are evaluated with.
 #[derive(Debug)]
 pub struct RecordedTraffic {
     /// The connections.
     pub edges: Vec<ObservedEdge>,
+    /// The denied attempts in a cluster's tables that no status lists as a violation.
+    pub denied: Vec<ObservedEdge>,
+    /// What the table of each namespace lacks. It has no entry if no table was asked for.
+    pub table_gaps: BTreeMap<String, Vec<TableGap>>,
     /// The cluster's objects.
     pub index: Index,
     /// When flows were recorded.
     pub timeline: Timeline,
-    /// When a folder recorded the calls of each namespace.
+    /// When a folder or a table recorded the calls of each namespace.
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
@@ -52,10 +69,11 @@ pub enum Timeline {
 }
 
 impl RecordedTraffic {
-    /// What the objects of a cluster show about its traffic. The agent last received a flow at
-    /// `last_flow`.
+    /// What the objects and tables of a cluster show about its traffic. The agent last received a
+    /// flow at `last_flow`.
     pub fn of_cluster(
         objects: &[Stored],
+        tables: &Tables,
         mut index: Index,
         last_flow: Option<jiff::Timestamp>,
     ) -> Self {
@@ -64,14 +82,21 @@ impl RecordedTraffic {
             Some(end) => Timeline::AgentUntil(end.as_second()),
             None => Timeline::Recordings(RecordedTime::default()),
         };
-        let edges = evidence::edges(objects, &index);
+        let (edges, denied) = evidence::edges(objects, tables, &index);
+        let active = tables.iter().filter_map(|(namespace, table)| {
+            let (since, until) = table.as_ref().ok()?.period();
+            let period = (api_time(since)?.0.as_second(), api_time(until)?.0.as_second());
+            Some((namespace.clone(), RecordedTime::from_iter([period])))
+        });
         index.add_seen_resolvers(&edges);
         Self {
             edges,
+            denied,
+            table_gaps: table_gaps(objects, tables),
             index,
             timeline,
             is_complete: true,
-            active: BTreeMap::new(),
+            active: active.collect(),
             declared: Vec::new(),
             unchecked: Vec::new(),
             unread: Vec::new(),
@@ -147,4 +172,34 @@ pub fn peer_selector(edges: &[ObservedEdge], peer: &PeerRef) -> Option<LabelSele
         return None;
     }
     Some(render::selector(&Selector::of_labels(common)))
+}
+
+fn table_gaps(objects: &[Stored], tables: &Tables) -> BTreeMap<String, Vec<TableGap>> {
+    // The namespaces of which the agent has seen flows, each with the second of its last violation.
+    let mut watched = BTreeMap::<String, Option<i64>>::new();
+    for Stored { object, .. } in objects {
+        let with_port = object.listed_violations().filter(|found| found.dst_port.is_some());
+        let last = with_port.map(|violation| violation.last_seen.0.as_second()).max();
+        if last.is_some() || object.learned_period().1.is_some() {
+            let latest = watched.entry(object.key().namespace).or_default();
+            *latest = last.max(*latest);
+        }
+    }
+    let mut all = BTreeMap::new();
+    for (namespace, table) in tables {
+        let gaps = match (table, watched.get(namespace)) {
+            (Err(GapCause::Missing), None) => continue,
+            (Err(cause), _) => vec![TableGap::new(cause.clone(), None)],
+            (Ok(table), last_violation) => {
+                let (mut gaps, since) = (table.gaps().to_vec(), Some(table.period().1));
+                let limit = since.and_then(api_time).map(|end| end.0.as_second() + MAX_TABLE_LAG);
+                if last_violation.is_some_and(|last| *last > limit) {
+                    gaps.push(TableGap { since, ..TableGap::new(GapCause::Missing, None) });
+                }
+                gaps
+            }
+        };
+        all.insert(namespace.clone(), gaps);
+    }
+    all
 }

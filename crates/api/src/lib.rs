@@ -14,6 +14,7 @@
 
 pub mod backend;
 pub mod condition;
+pub mod connection_table;
 pub mod evidence;
 pub mod extended;
 pub mod flow_source;
@@ -32,6 +33,7 @@ mod string_enum;
 
 pub use backend::{Backend, Mode};
 pub use condition::{ConditionReason, ConditionType};
+pub use connection_table::{ConnectionTable, ConnectionTableSpec};
 pub use evidence::{
     ExampleConnection, Gap, Provenance, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason,
 };

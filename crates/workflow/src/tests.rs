@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::preflight::{CheckName, Requirements};
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
 use netenf_analysis::violation_list::ViolationFilter;
 use netenf_api::{Mode, Violation};
 use netenf_learn::proposal::ObservedEdge;
@@ -85,7 +85,7 @@ impl StoreView for MemoryStore {
     }
 
     fn traffic(&self) -> Result<RecordedTraffic, RequestError> {
-        Ok(RecordedTraffic::of_cluster(&[], Index::default(), None))
+        Ok(RecordedTraffic::of_cluster(&[], &Tables::new(), Index::default(), None))
     }
 
     fn edges(&self) -> Result<&[ObservedEdge], RequestError> {

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use netenf_analysis::coverage::describe_unwatched;
 use netenf_analysis::query::{ApplicablePolicies, PolicyScope};
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
 use netenf_analysis::suggestion::similar_names;
 use netenf_analysis::unused::Usage;
 use netenf_api::{Mode, Violation};
@@ -133,7 +133,7 @@ impl Inventory {
                 crate::wiring::drops::of_agent(&with_store, &mut notes),
             ),
             None if flows.files.is_empty() => {
-                (RecordedTraffic::of_cluster(&[], index, None), Vec::new())
+                (RecordedTraffic::of_cluster(&[], &Tables::new(), index, None), Vec::new())
             }
             Some(_) | None => {
                 let mut state =

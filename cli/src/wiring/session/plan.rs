@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
 use netenf_api::Violation;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
@@ -183,7 +183,12 @@ impl StoreView for Session {
 
     fn traffic(&self) -> Result<RecordedTraffic, CommandError> {
         match self.cluster() {
-            Some(_) => Ok(RecordedTraffic::of_cluster(self.objects(), Index::default(), None)),
+            Some(_) => Ok(RecordedTraffic::of_cluster(
+                self.objects(),
+                &Tables::new(),
+                Index::default(),
+                None,
+            )),
             None => Ok(self.state()?.traffic(Index::default())),
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::monitor::MonitoredPolicy;
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
 use netenf_client::ClusterStore;
@@ -38,7 +38,7 @@ impl Session {
             listed.as_deref(),
             &self.reporter,
         )?;
-        Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, None).edges)
+        Ok(RecordedTraffic::of_cluster(&self.listing.objects, &Tables::new(), index, None).edges)
     }
 
     /// The violations of each of `policies` in a recording, which are counted in the funnel of `learned`.
@@ -93,7 +93,12 @@ impl Session {
     pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
         if let Some(store) = self.cluster() {
             let last_flow = store.connection().last_flow();
-            return Ok(RecordedTraffic::of_cluster(&self.listing.objects, index, last_flow));
+            return Ok(RecordedTraffic::of_cluster(
+                &self.listing.objects,
+                &Tables::new(),
+                index,
+                last_flow,
+            ));
         }
         let state = self.state()?;
         self.reporter.send(state.warning().map(|text| Level::Warning.message(text)));

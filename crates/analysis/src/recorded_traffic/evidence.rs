@@ -1,9 +1,9 @@
-//! The connections of a cluster, rebuilt from the status of its proposals and policies.
+//! The connections of a cluster, from its tables and the status of its proposals and policies.
 //!
-//! The agent stores no list of connections. Each one that it saw is the evidence of a rule, an
-//! uncovered item or a violation, in the objects of one or both of its workloads.
+//! A status lists a connection as the evidence of a rule, an uncovered item or a violation. After an
+//! upgrade or a restore, no table has it.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 
 use ipnet::IpNet;
@@ -19,6 +19,8 @@ use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
+use super::Tables;
+use super::table::{connection_key, namespaces_of};
 use crate::fit::workload_of as workload;
 use crate::preflight::RecordedTime;
 
@@ -37,17 +39,55 @@ struct StatusEntry<'a> {
 struct Workloads<'a> {
     index: &'a Index,
     pods: HashMap<Workload, Vec<PodEndpoint>>,
-    /// For workloads that were deleted, or that the user may not read.
+    /// The latest labels in a table, for workloads that were deleted or that the user may not read.
+    stored: HashMap<Workload, &'a Labels>,
+    /// For those that no table has either.
     selectors: HashMap<Workload, &'a LabelSelector>,
 }
 
-/// The connections that the objects list, each once.
-pub(super) fn edges(stored: &[Stored], index: &Index) -> Vec<ObservedEdge> {
-    let objects = || stored.iter().map(|stored| &stored.object);
-    let selectors = objects().flat_map(selectors).collect();
-    let mut workloads = Workloads { index, pods: HashMap::new(), selectors };
+/// The connections of the objects and tables, each once, and the denied attempts that are no listed
+/// violation.
+pub(super) fn edges(
+    objects: &[Stored],
+    tables: &Tables,
+    index: &Index,
+) -> (Vec<ObservedEdge>, Vec<ObservedEdge>) {
+    let (mut passed, mut denied) = (Vec::new(), Vec::new());
+    for (namespace, table) in tables {
+        let Ok(table) = table else { continue };
+        // Who may write one table must not add connections to other namespaces.
+        let is_own = |row: &&ObservedEdge| namespaces_of(row).any(|own| **own == **namespace);
+        passed.extend(table.passed().filter(is_own));
+        denied.extend(table.denied().filter(is_own));
+    }
+    let selectors = objects.iter().flat_map(|stored| selectors(&stored.object)).collect();
+    let stored = latest_labels(denied.iter().chain(&passed).copied().collect());
+    let mut workloads = Workloads { index, pods: HashMap::new(), stored, selectors };
+    let (listed, violations) = listed_edges(objects, &mut workloads);
+    denied.retain(|row| !violations.contains(&connection_key(row)));
+    (workloads.join(listed, &passed), workloads.join(Vec::new(), &denied))
+}
+
+fn latest_labels(mut rows: Vec<&ObservedEdge>) -> HashMap<Workload, &Labels> {
+    rows.sort_by_key(|row| std::cmp::Reverse(row.last));
+    let (mut labels, mut visited) = (HashMap::new(), foldhash::HashSet::default());
+    for end in rows.into_iter().flat_map(|row| [&row.source, &row.destination]) {
+        if visited.insert(Arc::as_ptr(end))
+            && let Some((workload, own)) = end.peer.workload().zip(end.labels.as_ref())
+        {
+            labels.entry(workload).or_insert(own);
+        }
+    }
+    labels
+}
+
+/// The connections that the objects list, each once, and the keys of the violations among them.
+fn listed_edges(
+    objects: &[Stored],
+    workloads: &mut Workloads<'_>,
+) -> (Vec<ObservedEdge>, HashSet<u64>) {
     let mut all: Vec<(bool, ObservedEdge)> = Vec::new();
-    for object in objects() {
+    for Stored { object, .. } in objects {
         for entry in entries(object).filter(|entry| entry.count > 0) {
             all.extend(
                 workloads.edge(object, &entry).map(|edge| (entry.violation.is_none(), edge)),
@@ -56,6 +96,8 @@ pub(super) fn edges(stored: &[Stored], index: &Index) -> Vec<ObservedEdge> {
     }
     // Of several records, that of a violation is kept: its ID depends on how it names the peers.
     all.sort_by_key(|(is_other, _)| *is_other);
+    let violations = all.iter().take_while(|(is_other, _)| !is_other);
+    let violations = violations.map(|(_, edge)| connection_key(edge)).collect();
     let mut edges = BTreeMap::new();
     for (_, edge) in all {
         let key = (identity(&edge.source), identity(&edge.destination), edge.protocol, edge.port);
@@ -64,7 +106,7 @@ pub(super) fn edges(stored: &[Stored], index: &Index) -> Vec<ObservedEdge> {
         known.count = known.count.max(count);
         known.last = known.last.max(last);
     }
-    edges.into_values().collect()
+    (edges.into_values().collect(), violations)
 }
 
 /// The time from the first connection of the object until `end`, without outages of the source.
@@ -92,6 +134,53 @@ pub(super) fn recorded(object: &Resource, end: i64) -> RecordedTime {
 }
 
 impl Workloads<'_> {
+    /// Adds the `rows` of tables to `edges`. A known connection keeps the description of its ends.
+    fn join(&mut self, mut edges: Vec<ObservedEdge>, rows: &[&ObservedEdge]) -> Vec<ObservedEdge> {
+        let listed = edges.len();
+        let mut positions: foldhash::HashMap<u64, usize> =
+            edges.iter().map(connection_key).zip(0..).collect();
+        for row in rows {
+            let position = *positions.entry(connection_key(row)).or_insert(edges.len());
+            let Some(known) = edges.get_mut(position) else {
+                edges.push(self.with_current_pods(row));
+                continue;
+            };
+            known.count = known.count.max(row.count);
+            known.first = known.first.into_iter().chain(row.first).min();
+            known.last = known.last.max(row.last);
+        }
+        edges[listed..].sort_by_cached_key(|edge| {
+            (Arc::clone(&edge.source), Arc::clone(&edge.destination), edge.protocol, edge.port)
+        });
+        edges
+    }
+
+    fn with_current_pods(&mut self, row: &ObservedEdge) -> ObservedEdge {
+        let mut edge = row.clone();
+        for end in [&mut edge.source, &mut edge.destination] {
+            let labels = self.labels(&render::peer(&end.peer));
+            if labels.is_some() && labels != end.labels {
+                Arc::make_mut(end).labels = labels;
+            }
+        }
+        if let Some(names) = self.port_names(&render::peer(&row.destination.peer), row.port) {
+            edge.port_names = names;
+        }
+        edge
+    }
+
+    /// The labels that all pods of a workload have, or last had.
+    fn labels(&mut self, peer: &PeerRef) -> Option<Labels> {
+        let pods = self.pods(peer).iter().map(|pod| pod.labels.clone());
+        let common = pods.reduce(|common, labels| common.intersection(&labels));
+        common.or_else(|| self.stored.get(&workload(peer)?).copied().cloned())
+    }
+
+    fn port_names(&mut self, server: &PeerRef, port: u16) -> Option<Vec<Arc<str>>> {
+        let ports = self.pods(server).first()?.ports.iter();
+        Some(ports.filter(|named| named.number == port).map(|named| named.name.clone()).collect())
+    }
+
     fn edge(&mut self, object: &Resource, entry: &StatusEntry<'_>) -> Option<ObservedEdge> {
         let (port, protocol) = (entry.port?, render::port_protocol(entry.protocol)?);
         let (direction, subject) = match entry.violation {
@@ -106,10 +195,8 @@ impl Workloads<'_> {
             Direction::Egress => (subject, peer),
             Direction::Ingress => (peer, subject),
         };
-        let ports = self.pods(destination.0).iter().take(1).flat_map(|pod| &pod.ports);
-        let names = ports.filter(|named| named.number == port).map(|named| named.name.clone());
         Some(ObservedEdge {
-            port_names: names.collect(),
+            port_names: self.port_names(destination.0, port).unwrap_or_default(),
             source: self.endpoint(source.0, source.1),
             destination: self.endpoint(destination.0, destination.1),
             protocol,
@@ -128,8 +215,7 @@ impl Workloads<'_> {
         listed: &PeerRef,
         selector: Option<&LabelSelector>,
     ) -> Arc<ObservedEndpoint> {
-        let pods = self.pods(listed).iter().map(|pod| pod.labels.clone());
-        let common = pods.reduce(|common, labels| common.intersection(&labels));
+        let common = self.labels(listed);
         let selector = selector.or_else(|| self.selectors.get(&workload(listed)?).copied());
         let mut peer = render::learned_peer(listed);
         // The rule for a CIDR no longer lists its addresses, so the first one stands for them.

@@ -15,32 +15,42 @@ use serde::{Deserialize, Deserializer, Serialize};
 /// Connections between two endpoints on one port.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct SavedEdge {
-    /// Shared, because many edges have the same endpoints.
-    pub(super) source: Arc<SavedEndpoint>,
-    pub(super) destination: Arc<SavedEndpoint>,
-    pub(super) protocol: Protocol,
-    pub(super) port: u16,
+pub struct SavedEdge {
+    /// The client. It is shared, because many edges have the same endpoints.
+    pub source: Arc<SavedEndpoint>,
+    /// The server.
+    pub destination: Arc<SavedEndpoint>,
+    /// The protocol.
+    pub protocol: Protocol,
+    /// The server's port.
+    pub port: u16,
+    /// The names that the server's containers give the port.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) port_names: Vec<String>,
-    pub(super) count: u64,
-    pub(super) observations: u64,
+    pub port_names: Vec<String>,
+    /// The number of connections.
+    pub count: u64,
+    /// The number of their reports.
+    pub observations: u64,
+    /// When it was first seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) first: Option<Time>,
+    pub first: Option<Time>,
+    /// When it was last seen.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) last: Option<Time>,
+    pub last: Option<Time>,
 }
 
 /// An endpoint of an edge, with the labels that policies select by.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct SavedEndpoint {
-    pub(super) peer: PeerRef,
+pub struct SavedEndpoint {
+    /// What it is.
+    pub peer: PeerRef,
+    /// The labels of its pods, if it has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) labels: Option<BTreeMap<String, String>>,
+    pub labels: Option<BTreeMap<String, String>>,
 }
 
 /// Reads edges, and lets equal endpoints share their memory.
-pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<SavedEdge>, D::Error> {
+pub fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<SavedEdge>, D::Error> {
     struct EdgesVisitor;
 
     impl<'de> Visitor<'de> for EdgesVisitor {
@@ -67,7 +77,7 @@ pub(super) fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<Save
 
 impl SavedEdge {
     /// Converts an edge. `endpoints` holds those of earlier edges, which are shared.
-    pub(super) fn new(
+    pub fn new(
         edge: &ObservedEdge,
         endpoints: &mut HashMap<*const ObservedEndpoint, Arc<SavedEndpoint>>,
     ) -> Self {
@@ -89,7 +99,7 @@ impl SavedEdge {
     }
 
     /// Replaces its endpoints by equal ones among `known`, and adds the others there.
-    pub(super) fn share_endpoints(&mut self, known: &mut HashSet<Arc<SavedEndpoint>>) {
+    pub fn share_endpoints(&mut self, known: &mut HashSet<Arc<SavedEndpoint>>) {
         for endpoint in [&mut self.source, &mut self.destination] {
             match known.get(endpoint) {
                 Some(shared) => *endpoint = Arc::clone(shared),
@@ -99,12 +109,12 @@ impl SavedEdge {
     }
 
     /// The fields that identify an edge.
-    pub(super) fn key(&self) -> (&SavedEndpoint, &SavedEndpoint, Protocol, u16) {
+    pub fn key(&self) -> (&SavedEndpoint, &SavedEndpoint, Protocol, u16) {
         (&self.source, &self.destination, self.protocol, self.port)
     }
 
     /// Adds the counts and times of another record of the same edge.
-    pub(super) fn merge(&mut self, other: &Self) {
+    pub fn merge(&mut self, other: &Self) {
         self.count = self.count.saturating_add(other.count);
         self.observations = self.observations.saturating_add(other.observations);
         self.first = earlier(self.first.take(), other.first.clone());
@@ -112,7 +122,7 @@ impl SavedEdge {
     }
 
     /// Converts the edges with ports back. They share their endpoints as before.
-    pub(super) fn all_observed<'a>(edges: impl Iterator<Item = &'a Self>) -> Vec<ObservedEdge> {
+    pub fn all_observed<'a>(edges: impl Iterator<Item = &'a Self>) -> Vec<ObservedEdge> {
         let mut known: HashMap<_, Arc<ObservedEndpoint>> = HashMap::new();
         let mut shared = |end: &Arc<SavedEndpoint>| {
             Arc::clone(known.entry(Arc::as_ptr(end)).or_insert_with(|| end.to_observed().into()))
@@ -146,7 +156,7 @@ impl SavedEdge {
 // === impl SavedEndpoint ===
 
 impl SavedEndpoint {
-    fn new(endpoint: &ObservedEndpoint) -> Self {
+    pub(super) fn new(endpoint: &ObservedEndpoint) -> Self {
         let labels = endpoint.labels.as_ref();
         Self {
             peer: render::peer(&endpoint.peer),
@@ -155,7 +165,7 @@ impl SavedEndpoint {
         }
     }
 
-    fn to_observed(&self) -> ObservedEndpoint {
+    pub(super) fn to_observed(&self) -> ObservedEndpoint {
         ObservedEndpoint {
             peer: render::learned_peer(&self.peer),
             labels: self.labels.as_ref().map(|labels| {
