@@ -16,6 +16,7 @@ use netenf_api::Backend;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
 use netenf_cluster::queue::Queue;
+use netenf_cluster::writer::Writer;
 use netenf_flows::Delivery;
 use netenf_flows::live::{Counts, Start, State};
 use netenf_learn::{Config, Interruption, Timestamp};
@@ -37,6 +38,7 @@ use crate::saved_counts::{CountStore, RestoredCounts, SavedCounts};
 use crate::source::{Flows, History, Source};
 use crate::status::SharedStatus;
 use flush_task::{FinishedFlush, FlushTask};
+use tables::TableWriter;
 use term::Term;
 
 pub(crate) use metrics::Metrics;
@@ -50,6 +52,7 @@ mod overlap;
 mod restarts;
 mod silence;
 mod sockets;
+mod tables;
 mod term;
 
 /// Maximum number of records that are taken from the source at once.
@@ -84,6 +87,8 @@ pub(crate) struct Learning {
     pub(crate) leadership: Leadership,
     /// Saves the counts that wait to be written; `None` if each start counts everything again.
     pub(crate) count_store: Option<CountStore>,
+    /// `None` if no connection tables are written.
+    pub(crate) table_writer: Option<Writer>,
     pub(crate) cache: SharedObjectCache,
     pub(crate) queue: Arc<Queue<ObjectKey>>,
     pub(crate) metrics: Metrics,
@@ -148,6 +153,7 @@ impl Learning {
         self.annotate_lease(&source, written_until);
         tracing::info!(source, since = ?written_until, "learning started");
         let (mut term, mut flows) = self.start_term(written_until, &restored);
+        let tables = TableWriter::start(self);
         let mut sockets = SocketServer::start(self.sockets.as_ref());
         let mut flushes = interval(self.flush_interval);
         flushes.reset();
@@ -188,6 +194,7 @@ impl Learning {
                 }
                 finished = running.finish() => {
                     term.finish_flush(finished);
+                    tables.wake();
                     backlog_checks.reset();
                     self.report_progress(&source, &flows);
                     self.save_counts(&mut term, &mut saving);
@@ -215,8 +222,10 @@ impl Learning {
         }
         let is_complete = tokio::task::block_in_place(|| term.finish());
         self.report_progress(&source, &flows);
-        self.acknowledge_rest(&mut term).await;
-        if is_complete && leadership.is_held() {
+        tokio::join!(tables.finish(), self.acknowledge_rest(&mut term));
+        term.acknowledge_written();
+        let has_all_rows = self.cache.lock().pending.tables.count_waiting() == 0;
+        if is_complete && has_all_rows && leadership.is_held() {
             while saving.join_next().await.is_some() {}
             self.save_end().await;
         }

@@ -33,7 +33,8 @@ pub(crate) struct Metrics {
     /// `flows`, `flows_received`, `flows_lost`, `flows_before_resume`, `flows_repeated`,
     /// `source_up`, `source_failures`, `edges`, `verdict_differences`, `log_lines_ignored`,
     /// `proposals_learned`, `unexpected_denials`, `drops_by_others`,
-    /// `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`
+    /// `violations_dropped`, `flush_duration_seconds`, `flush_pause_seconds`,
+    /// `tables_waiting`, `tables_refused`
     pub(crate) learning: learning::Metrics,
 }
 

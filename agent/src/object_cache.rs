@@ -109,6 +109,14 @@ impl ObjectCache {
         self.proposals.keys().chain(self.policies.keys()).chain(applications).cloned().collect()
     }
 
+    /// The namespaces that have proposals or policies.
+    pub(crate) fn namespaces(&self) -> BTreeSet<String> {
+        let keys = self.proposals.keys().chain(self.policies.keys());
+        let mut names: Vec<&String> = keys.map(|key| &key.namespace).collect();
+        names.dedup();
+        names.into_iter().cloned().collect()
+    }
+
     /// Whether a NetworkPolicy for an application has this key.
     pub(crate) fn is_for_application(&self, key: &ObjectKey) -> bool {
         self.native_metadata(NativePolicyKind::NetworkPolicy, key)

@@ -36,11 +36,13 @@ use change::{PendingChange, Progress, StoredUntil, UnansweredWrite, merge_with_l
 
 pub(crate) use draft::{Draft, DraftOutcome, LearnedProposal};
 pub(crate) use saved_object::SavedObject;
+pub(crate) use tables::{NewTraffic, PendingTables, TableDraft, WrittenTable};
 
 mod backlog;
 mod change;
 mod draft;
 mod saved_object;
+mod tables;
 
 /// How long changed counts wait if nothing else changed. Writing them with each flush would
 /// overload the API server.
@@ -60,6 +62,7 @@ pub(crate) enum Flush {
 pub(crate) struct PendingChanges {
     /// Boxed, because half of the map's places may be empty.
     changes: HashMap<ObjectKey, Box<PendingChange>>,
+    pub(crate) tables: PendingTables,
     /// The end of the last flush: everything observed until then is in `changes`, or written.
     flushed_until: Option<Timestamp>,
     /// Number of finished flushes.
@@ -220,6 +223,11 @@ impl PendingChanges {
         self.dropped_violations = self.dropped_violations.saturating_add(dropped);
     }
 
+    /// Adds connections to the table of a namespace.
+    pub(crate) fn add_traffic(&mut self, namespace: &str, new: &NewTraffic, now: Timestamp) {
+        self.tables.add(namespace, new, self.progress(), now);
+    }
+
     /// Ends a flush: everything observed until `until` was added.
     pub(crate) fn finish_flush(&mut self, until: Option<Timestamp>) {
         self.flushed_until = self.flushed_until.max(until);
@@ -234,15 +242,13 @@ impl PendingChanges {
 
     /// The number of flushes that are completely written, except for counts that wait.
     pub(crate) fn written_flushes(&self) -> u64 {
-        let waiting = self.changes.values().filter_map(|change| change.written_before);
-        waiting.fold(self.flushes, |written, progress| written.min(progress.flushes))
+        self.written_before().fold(self.flushes, |written, progress| written.min(progress.flushes))
     }
 
     /// The time until which everything is written, except for counts that wait; `None` if it is
     /// unknown.
     pub(crate) fn written_until(&self) -> Option<Timestamp> {
-        let waiting = self.changes.values().filter_map(|change| change.written_before);
-        waiting.fold(self.flushed_until, |until, progress| until.min(progress.until))
+        self.written_before().fold(self.flushed_until, |until, progress| until.min(progress.until))
     }
 
     /// Includes waiting violations in the next drafts. Returns the keys of their policies.
@@ -414,6 +420,12 @@ impl PendingChanges {
     /// The number of violations that were dropped because their policy had too many.
     pub(crate) fn dropped_violations(&self) -> u64 {
         self.dropped_violations
+    }
+
+    /// The progress before each change that is not written.
+    fn written_before(&self) -> impl Iterator<Item = Progress> {
+        let objects = self.changes.values().filter_map(|change| change.written_before);
+        objects.chain(self.tables.written_before())
     }
 
     fn progress(&self) -> Progress {

@@ -104,7 +104,9 @@ impl Resume {
 }
 
 /// Proposals and policies with the time until which they count.
-fn objects_counted_until(cache: &ObjectCache) -> impl Iterator<Item = (&ObjectKey, Timestamp)> {
+pub(crate) fn objects_counted_until(
+    cache: &ObjectCache,
+) -> impl Iterator<Item = (&ObjectKey, Timestamp)> {
     let proposals = cache.proposals.iter().map(|(key, proposal)| {
         (key, proposal.decompress().and_then(|proposal| proposal.status?.learned_until))
     });

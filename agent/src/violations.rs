@@ -12,7 +12,8 @@ use std::time::{Duration, Instant};
 use foldhash::HashMapExt as _;
 use netenf_analysis::connection::recorded;
 use netenf_analysis::monitor::{
-    Comparison, DeniedTraffic, EndpointCache, Monitor, MonitoredPolicy, describe_edge, to_violation,
+    Comparison, DeniedTraffic, EndpointCache, Monitor, MonitoredPolicy, attempted, describe_edge,
+    to_violation,
 };
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
@@ -21,6 +22,7 @@ use netenf_objects::Index;
 
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
+use crate::pending_changes::NewTraffic;
 
 /// For how long the index is locked at most, roughly.
 const LOCK_TIME: Duration = Duration::from_millis(20);
@@ -44,6 +46,8 @@ pub(crate) struct ViolationTracker {
     audited: CountsByKey,
     /// The drops by policies of others that nobody has taken yet.
     pub(crate) new_drops: Vec<Violation>,
+    /// The connections that are in no pending table yet.
+    pub(crate) new_traffic: NewTraffic,
     /// Time of the newest evaluated observation.
     evaluated_until: Option<Timestamp>,
     /// Observations that are violations, by the outcome that the learner gives them.
@@ -102,6 +106,9 @@ impl ViolationTracker {
         self.keep_new(&mut result);
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
         let lock_index = || index.read().unwrap_or_else(PoisonError::into_inner);
+        self.new_traffic.passed.extend_from_slice(&result.edges);
+        let attempts = result.denials.iter().filter_map(|denial| attempted(&lock_index(), denial));
+        self.new_traffic.denied.extend(attempts);
         if policies.is_empty() && lock_index().plugin_policies().is_empty() {
             result.edges.clear();
         }

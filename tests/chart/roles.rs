@@ -9,8 +9,8 @@ use crate::{items, shop, wait};
 const ROLES: [&str; 3] = ["viewer", "reviewer", "promoter"];
 
 /// The first of [`ROLES`] that may run a command; the later ones may too.
-const COMMANDS: [(&str, &str); 26] = [
-    ("viewer", "get wnp,wnpp,wnpr,flowsources"),
+const COMMANDS: [(&str, &str); 27] = [
+    ("viewer", "get wnp,wnpp,wnpr,flowsources,connectiontables"),
     ("reviewer", "patch wnpp/learned ADD_RULE"),
     ("reviewer", "delete wnpp/learned"),
     ("reviewer", "patch wnp/monitored ADD_RULE"),
@@ -41,6 +41,7 @@ const COMMANDS: [(&str, &str); 26] = [
     ("promoter", "delete wnp/protected"),
     ("nobody", r#"patch wnp/protected --subresource=status -p={"status":{}}"#),
     ("nobody", "get wnp -n=default"),
+    ("nobody", "get connectiontables -n=default"),
     ("nobody", "get secrets"),
 ];
 

@@ -203,10 +203,12 @@ impl Agent {
         format!("{report}\n{}\n{}", self.warnings().join("\n"), values.join("\n"))
     }
 
-    /// Whether the queue is empty, except for parked objects.
+    /// Whether the queue is empty, except for parked objects, and no new row of a table waits.
     pub(crate) fn is_idle(&self) -> bool {
         let metrics = ["queue_depth", "queue_parked"].map(|name| self.metric(name));
-        metrics[0].is_some() && metrics[0] == metrics[1]
+        metrics[0].is_some()
+            && metrics[0] == metrics[1]
+            && self.metric("tables_waiting").unwrap_or(0) == 0
     }
 
     fn metrics(&self) -> String {

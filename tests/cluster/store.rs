@@ -4,6 +4,7 @@ mod benchmark;
 mod failure;
 mod namespace;
 mod parity;
+mod table;
 mod user;
 mod watch;
 mod workflow;

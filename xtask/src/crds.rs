@@ -4,7 +4,8 @@ use std::path::Path;
 
 use kube::CustomResourceExt;
 use netenf_api::{
-    FlowSource, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal, WorkloadNetworkPolicyRevision,
+    ConnectionTable, FlowSource, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
+    WorkloadNetworkPolicyRevision,
 };
 
 use crate::Generated;
@@ -16,6 +17,7 @@ pub fn generate() -> anyhow::Result<Vec<Generated>> {
         definition::<WorkloadNetworkPolicy>()?,
         definition::<WorkloadNetworkPolicyRevision>()?,
         definition::<FlowSource>()?,
+        definition::<ConnectionTable>()?,
     ])
 }
 

@@ -89,6 +89,7 @@ impl FlushTask {
         let result = self.add_changes();
         let proposals = result.proposal_count;
         let found = evaluate(&self.learning, &mut self.violations, result);
+        super::tables::collect(&self.learning, &std::mem::take(&mut self.violations.new_traffic));
         self.add_proposals(|key| has_ended || found.contains_key(key));
         let learning = &self.learning;
         report_drops(learning, &std::mem::take(&mut self.violations.new_drops));

@@ -11,6 +11,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 use prometheus_client::registry::Registry;
 
+use crate::pending_changes::PendingTables;
 use crate::violations::Differences;
 
 /// The metrics of [`Learning`](super::Learning). Each gauge restarts at 0 when this replica becomes
@@ -30,6 +31,8 @@ pub(crate) struct Metrics {
     source_failures: Gauge,
     edges: Gauge,
     proposals: Gauge,
+    tables_waiting: Gauge,
+    tables_refused: Gauge,
     violations_dropped: Gauge,
     unexpected_denials: Gauge,
     differences: Family<[(&'static str, &'static str); 1], Gauge>,
@@ -62,6 +65,8 @@ impl Metrics {
             source_failures: Gauge::default(),
             edges: Gauge::default(),
             proposals: Gauge::default(),
+            tables_waiting: Gauge::default(),
+            tables_refused: Gauge::default(),
             violations_dropped: Gauge::default(),
             unexpected_denials: Gauge::default(),
             differences: Family::default(),
@@ -118,6 +123,16 @@ impl Metrics {
             "Connections that the enforcer denied although a rule in protect mode allows them",
             metrics.unexpected_denials.clone(),
         );
+        registry.register(
+            "tables_waiting",
+            "Connection tables with new rows to write",
+            metrics.tables_waiting.clone(),
+        );
+        registry.register(
+            "tables_refused",
+            "Connection tables that the API server keeps refusing",
+            metrics.tables_refused.clone(),
+        );
         metrics.set_differences(Differences::default());
         registry.register("flows", "Observations by outcome and reason", metrics.flows.clone());
         registry.register(
@@ -131,6 +146,11 @@ impl Metrics {
             metrics.flush_pause.clone(),
         );
         metrics
+    }
+
+    pub(super) fn set_tables(&self, tables: &PendingTables) {
+        self.tables_waiting.set(i64::try_from(tables.count_waiting()).unwrap_or(i64::MAX));
+        self.tables_refused.set(i64::try_from(tables.count_given_up()).unwrap_or(i64::MAX));
     }
 
     /// Sets the totals of what was learned from `source`.

@@ -77,6 +77,7 @@ impl Agent {
             certificates: None,
             sockets: None,
             count_store: None,
+            table_writer: None,
             config: Config::default(),
             memory_limit: None,
             backend: Backend::Kubernetes,

@@ -126,14 +126,14 @@ pub(super) fn start(
         source: source_state,
     };
     let (stop, stopped) = watch::channel(false);
-    let queue = Arc::clone(&shared.queue);
-    let namespace = agent_namespace(arguments, &client);
+    let (queue, namespace) = (Arc::clone(&shared.queue), agent_namespace(arguments, &client));
     let count_store =
         shared.count_store(client.clone(), writer.clone(), leadership.clone(), namespace.clone());
     // Without an election, each start learns a recording as a whole.
     let is_continued = |history| arguments.leader_elect || history != History::Complete;
     let learning = source.map(|source| Learning {
         count_store: is_continued(source.history()).then_some(count_store),
+        table_writer: Some(writer.clone()),
         certificates: source.certificates().map(|origin| origin.open(&client)),
         source,
         sockets: arguments.provider.sockets().map(|source| SocketServer::new(source, &client)),

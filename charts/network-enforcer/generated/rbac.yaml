@@ -96,6 +96,10 @@ rules:
 - apiGroups: [networkenforcer.kubewarden.io]
   resources: [workloadnetworkpolicies/finalizers]
   verbs: [update]
+# Keeps the connections of each namespace.
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [connectiontables]
+  verbs: [create, get, update]
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [create, get, patch]

@@ -6,7 +6,7 @@ kind: ClusterRole
 {{ include "netenf.clusterMetadata" (list $ $role) }}
 rules:
 - apiGroups: [networkenforcer.kubewarden.io]
-  resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals, workloadnetworkpolicyrevisions]
+  resources: [connectiontables, flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals, workloadnetworkpolicyrevisions]
   verbs: [get, list, watch]
 {{- if eq $role "reviewer" }}
 - apiGroups: [networkenforcer.kubewarden.io]
@@ -29,6 +29,10 @@ rules:
 - apiGroups: [networkenforcer.kubewarden.io]
   resources: [workloadnetworkpolicyrevisions]
   verbs: [create, delete]
+# prune and relearn remove the connections of the rules that they delete.
+- apiGroups: [networkenforcer.kubewarden.io]
+  resources: [connectiontables]
+  verbs: [update]
 {{- end }}
 {{- end }}
 ---
@@ -40,7 +44,7 @@ kind: ClusterRole
 rules:
 - {apiGroups: [''], resources: [configmaps], resourceNames: [amazon-vpc-cni, cilium-config, istio], verbs: [list]}
 {{ .Files.Get "generated/cluster-reader-rules.yaml" | fromYamlArray | toYaml }}
-- {apiGroups: [networkenforcer.kubewarden.io], resources: [flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals], verbs: [list]}
+- {apiGroups: [networkenforcer.kubewarden.io], resources: [connectiontables, flowsources, workloadnetworkpolicies, workloadnetworkpolicyproposals], verbs: [list]}
 {{- $policy := list . "promotion-rights" }}
 {{- $hint := print "ask for the ClusterRole " (include "netenf.name" (list . "promoter")) }}
 ---

@@ -73,7 +73,7 @@ enum Format {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let store = global.with_store()?;
     if let Some(connections) = parse_ids(&args.ids)? {
-        let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?;
+        let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?.with_all_tables();
         let (traffic, reason) =
             (session.expected_traffic(&args.objects.state(), &store)?, args.reason.as_deref());
         let mut plan =

@@ -100,7 +100,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     // An ID needs no namespace, so that of the context does not limit the search.
     let store = &global.with_store()?;
     let connections = args.connections(store)?;
-    let session = Session::open_for_change(store, "allow", args.dry_run.mode)?;
+    let session = Session::open_for_change(store, "allow", args.dry_run.mode)?.with_all_tables();
     let by = match args {
         Args { cidr, .. } if !cidr.is_empty() => AllowBy::Networks(cidr),
         Args { any: true, except, .. } => AllowBy::Any(except),

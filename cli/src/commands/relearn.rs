@@ -43,5 +43,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let proposals = pluralize(found.len(), "proposal");
         session.confirm(&mut plan, &format!("delete {proposals} with all evidence"))?;
     }
-    session.execute(global, plan)
+    let exit = session.execute(global, plan)?;
+    session.forget_rows_of(&found)?;
+    Ok(exit)
 }

@@ -6,8 +6,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::recorded_traffic::Tables;
 use netenf_api::Backend;
-use netenf_client::ClusterStore;
+use netenf_client::{ClientError, ClusterStore};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
@@ -28,6 +29,7 @@ mod folder_changes;
 mod learn;
 mod plan;
 mod recent_use;
+mod tables;
 mod traffic;
 
 pub(crate) use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
@@ -41,6 +43,10 @@ pub(crate) struct Session {
     /// The objects that [`Contents::Visited`] left out of the listing.
     unloaded: UnloadedObjects,
     has_all_namespaces: bool,
+    /// The selected namespace, whose table is read.
+    namespace: Option<String>,
+    needs_all_tables: bool,
+    tables: OnceCell<Result<Tables, ClientError>>,
     edges: OnceCell<Vec<ObservedEdge>>,
     enforcement: OnceCell<netenf_objects::Index>,
     remembered: OnceCell<netenf_objects::Index>,
@@ -73,10 +79,10 @@ impl Session {
     pub(crate) fn open(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else {
             let store = OpenStore::Folder(DirStore::open(global.required_folder()?)?);
-            return Ok(Self::list(store, Scope::All, &global.reporter)?);
+            return Ok(Self::list(store, Scope::All, global)?);
         };
         let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
-        match Self::list(store, Scope::All, &global.reporter) {
+        match Self::list(store, Scope::All, global) {
             Err(StoreError::Cluster { code: Some(403), .. }) => Self::open_namespace(global),
             other => Ok(other?),
         }
@@ -96,7 +102,7 @@ impl Session {
         }
         for scope in [Scope::All, global.scope()] {
             let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
-            match Self::list(store, scope, &global.reporter) {
+            match Self::list(store, scope, global) {
                 Err(StoreError::Cluster { code: Some(403), .. }) => {}
                 other => return Ok(Some(other?)),
             }
@@ -120,7 +126,7 @@ impl Session {
     pub(crate) fn open_namespace(global: &GlobalArgs) -> Result<Self, CommandError> {
         let Some(cluster) = &global.cluster else { return Self::open(global) };
         let store = OpenStore::Cluster(ClusterStore::new(cluster.clone()));
-        Ok(Self::list(store, global.scope(), &global.reporter)?)
+        Ok(Self::list(store, global.scope(), global)?)
     }
 
     /// Opens the store for a change, and locks it if it is a folder. A dry run only reads it.
@@ -132,7 +138,7 @@ impl Session {
         let Some(cluster) = &global.cluster else {
             let folder = global.required_folder()?;
             let store = open_folder(folder, command, MissingFolder::Refuse, dry_run)?;
-            let session = Self::list(OpenStore::Folder(store), Scope::All, &global.reporter)?;
+            let session = Self::list(OpenStore::Folder(store), Scope::All, global)?;
             return session.for_change(dry_run);
         };
         global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
@@ -166,10 +172,12 @@ impl Session {
         Ok(Self { dry_run, ..self })
     }
 
-    fn list(store: OpenStore, scope: Scope<'_>, reporter: &Reporter) -> Result<Self, StoreError> {
+    fn list(store: OpenStore, scope: Scope<'_>, global: &GlobalArgs) -> Result<Self, StoreError> {
+        let (reporter, namespace) =
+            (&global.reporter, global.selected_namespace().map(str::to_owned));
         let listing = store.as_store().list(scope)?;
         reporter.send(listing.diagnostics.iter().map(problem_message));
-        Ok(Self { reporter: reporter.clone(), ..Self::new(Some(store), listing, scope) })
+        Ok(Self { namespace, reporter: reporter.clone(), ..Self::new(Some(store), listing, scope) })
     }
 
     fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {
@@ -195,8 +203,9 @@ impl Session {
         if let Some(OpenStore::Folder(store)) = &self.store { Some(store) } else { None }
     }
 
-    /// Writes a folder's state in the current version, without the `forgotten` connections.
+    /// Removes the `forgotten` connections, and writes a folder's state in the current version.
     pub(crate) fn rewrite_state(&self, forgotten: &[ObservedEdge]) -> Result<(), CommandError> {
+        self.forget_rows(forgotten);
         let Some(store) = self.folder().filter(|_| self.dry_run.is_none()) else { return Ok(()) };
         let (mut files, mut staging) = (StateFiles::read(store)?, store.stage()?);
         files.forget(forgotten);

@@ -45,7 +45,7 @@ pub struct RecordedTraffic {
     pub index: Index,
     /// When flows were recorded.
     pub timeline: Timeline,
-    /// When a folder or a table recorded the calls of each namespace.
+    /// When a folder recorded the calls of each namespace.
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
@@ -83,11 +83,6 @@ impl RecordedTraffic {
             None => Timeline::Recordings(RecordedTime::default()),
         };
         let (edges, denied) = evidence::edges(objects, tables, &index);
-        let active = tables.iter().filter_map(|(namespace, table)| {
-            let (since, until) = table.as_ref().ok()?.period();
-            let period = (api_time(since)?.0.as_second(), api_time(until)?.0.as_second());
-            Some((namespace.clone(), RecordedTime::from_iter([period])))
-        });
         index.add_seen_resolvers(&edges);
         Self {
             edges,
@@ -96,7 +91,7 @@ impl RecordedTraffic {
             index,
             timeline,
             is_complete: true,
-            active: active.collect(),
+            active: BTreeMap::new(),
             declared: Vec::new(),
             unchecked: Vec::new(),
             unread: Vec::new(),

@@ -6,6 +6,7 @@
 mod agent;
 mod apply;
 mod connection;
+mod connection_table;
 mod error;
 mod list;
 mod objects;

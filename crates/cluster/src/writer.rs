@@ -130,6 +130,15 @@ impl Writer {
         self.send(Verb::PatchStatus, object, request).await
     }
 
+    /// Reads an object that no watch follows, in order to change it.
+    pub async fn read<K: WritableObject>(
+        &self,
+        namespace: &str,
+        name: &str,
+    ) -> Result<Option<K>, Cause> {
+        with_timeout(Api::namespaced(self.client.clone(), namespace).get_opt(name)).await
+    }
+
     /// Creates an object that must not exist yet.
     pub async fn create<K: WritableObject>(&self, object: &K) -> Result<K, WriteError> {
         let request = async { self.api(object).create(&post_params(), object).await };

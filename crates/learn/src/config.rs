@@ -209,6 +209,15 @@ impl Scope {
         let open = self.namespaces.is_empty() && self.workloads.is_empty();
         named || (open && !is_system_namespace(&workload.namespace))
     }
+
+    /// Whether workloads of `namespace` can get proposals.
+    pub fn covers_namespace(&self, namespace: &str) -> bool {
+        let named = self.namespaces.contains(namespace)
+            || self.workloads.iter().any(|workload| *workload.namespace == *namespace);
+        let open = self.namespaces.is_empty() && self.workloads.is_empty();
+        !self.exclude_namespaces.contains(namespace)
+            && (named || (open && !is_system_namespace(namespace)))
+    }
 }
 
 /// Whether a namespace gets proposals only if it is named explicitly: everybody needs its workloads,

@@ -32,6 +32,7 @@ mod relearn;
 mod rollback;
 mod store_view;
 mod suspend;
+mod table_gap;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, allow};
@@ -61,6 +62,7 @@ pub use relearn::relearn;
 pub use rollback::rollback;
 pub use store_view::StoreView;
 pub use suspend::{resume, suspend};
+pub use table_gap::table_warnings;
 
 #[cfg(test)]
 mod tests;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::coverage::NamespaceCoverage;
 use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
-use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
+use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
@@ -22,9 +22,7 @@ use crate::connection::{open, with_decision};
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
-use crate::promote::{
-    Candidate, Preflight, PromoteRequest, promote_selected, unevaluated_violations,
-};
+use crate::promote::{Candidate, Preflight, PromoteRequest, promote_selected};
 use crate::store_view::StoreView;
 
 mod dns_proxy;
@@ -212,12 +210,7 @@ pub fn confirm_namespace(
         let (coverage, source) = (traffic.coverage_of(&object), traffic.source.as_ref());
         let mut silent = preflight::find_blind_spots(&traffic.index, &object, &coverage, source);
         silent.retain(|check| check.name == CheckName::Source);
-        let has_lost_violations = |policy: &WorkloadNetworkPolicy| {
-            policy.status.as_ref().is_some_and(|status| status.violations_truncated > Some(0))
-        };
-        if object.as_policy().is_some_and(has_lost_violations) {
-            silent.extend(unevaluated_violations(&object));
-        }
+        silent.extend(crate::table_gap::trial_checks(&object, traffic));
         for check in &mut silent {
             let anyway = Subcommand::Confirm.with(["--all"]).in_namespace(namespace);
             let view = if check.name == CheckName::Source {
@@ -240,6 +233,7 @@ pub fn confirm_namespace(
             ));
         }
         plan = crate::confirm(store, &stored)?;
+        plan.warnings.extend(crate::table_warnings(traffic, namespace));
         let monitoring = stored.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
         let names: Vec<String> = monitoring.map(|stored| stored.object.key().name).collect();
         if !names.is_empty() {

@@ -353,7 +353,8 @@ impl PromoteRequest {
             };
             let mut found = preflight::run_checks(&input, &self.requirements);
             if store.is_cluster() {
-                found.extend(unevaluated_violations(object));
+                let window = self.requirements.min_window;
+                found.extend(crate::table_gap::preflight_checks(store, object, traffic, window));
             }
             found.extend(cluster.run(object));
             found.extend(preflight::find_blind_spots(
@@ -426,20 +427,6 @@ fn refuse_new_violations(store: &impl StoreView, seen: &Resource) -> Result<(), 
             "check it, and promote again",
         )),
     }
-}
-
-/// Fails for violations whose connections are unknown: a cluster has only those in the status.
-pub(crate) fn unevaluated_violations(object: &Resource) -> Option<Check> {
-    let truncated = object.as_policy()?.status.as_ref()?.violations_truncated.unwrap_or_default();
-    let without_port = object.violations().iter().filter(|violation| violation.dst_port.is_none());
-    let count = usize::try_from(truncated).unwrap_or_default() + without_port.count();
-    (count > 0).then(|| Check {
-        name: CheckName::Traffic,
-        result: CheckResult::Fail,
-        message: format!("violations without a port, or cut from the full list: {count}"),
-        hint: Some("look for them in the exported violations; accept with --accept traffic".into()),
-        details: Vec::new(),
-    })
 }
 
 /// Refuses an object with fields that would be lost. A misspelled selector would be missing, and the

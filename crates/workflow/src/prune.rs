@@ -36,7 +36,7 @@ struct Pruned<'a> {
 }
 
 /// Removes the unused rules of `selected`, and those at the other ends. Also returns the recorded
-/// connections of these rules, which a folder must forget.
+/// connections of these rules, which the store must forget.
 pub fn prune(
     store: &impl StoreView,
     selected: &[&Stored],

@@ -43,6 +43,7 @@ impl Args {
         let state = &self.evaluation.state;
         let traffic = session.expected_traffic(state, global)?;
         let connections = netenf_workflow::undecided_in_namespace(session, namespace, &traffic);
+        global.reporter.send(netenf_workflow::table_warnings(&traffic, namespace));
         let text = rules.text();
         print(&text)?;
         Undecided { connections: &connections, namespace, state }.print()?;

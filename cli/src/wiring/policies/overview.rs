@@ -129,7 +129,7 @@ impl Inventory {
         let mut denied_ends = Vec::new();
         let (mut traffic, denials) = match &session {
             Some(session) if cluster.is_some() && flows.files.is_empty() => (
-                session.traffic_with(index)?,
+                session.present_traffic(index)?,
                 crate::wiring::drops::of_agent(&with_store, &mut notes),
             ),
             None if flows.files.is_empty() => {

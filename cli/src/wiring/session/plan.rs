@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Violation;
 use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
@@ -185,7 +185,7 @@ impl StoreView for Session {
         match self.cluster() {
             Some(_) => Ok(RecordedTraffic::of_cluster(
                 self.objects(),
-                &Tables::new(),
+                self.available_tables(),
                 Index::default(),
                 None,
             )),

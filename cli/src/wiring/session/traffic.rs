@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 
 use netenf_analysis::monitor::MonitoredPolicy;
-use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
 use netenf_api::Violation;
 use netenf_client::ClusterStore;
 use netenf_derive::declared::{Declarations, Declared};
-use netenf_learn::proposal::{LearningResult, ObservedEdge};
+use netenf_learn::proposal::{LearningResult, ObservedEdge, Peer};
+use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_loader::ClusterObjects;
 use netenf_objects::Index;
 use netenf_store::{Resource, ResourceKey};
@@ -38,7 +39,14 @@ impl Session {
             listed.as_deref(),
             &self.reporter,
         )?;
-        Ok(RecordedTraffic::of_cluster(&self.listing.objects, &Tables::new(), index, None).edges)
+        let RecordedTraffic { mut edges, denied, .. } = RecordedTraffic::of_cluster(
+            &self.listing.objects,
+            self.available_tables(),
+            index,
+            None,
+        );
+        edges.extend(denied);
+        Ok(edges)
     }
 
     /// The violations of each of `policies` in a recording, which are counted in the funnel of `learned`.
@@ -90,12 +98,28 @@ impl Session {
         self.traffic_with(self.index(&self.or_remembered(state), global)?)
     }
 
+    /// The recorded traffic, without the rows that tables keep of deleted workloads. That such a call
+    /// would be denied now is no outage.
+    pub(crate) fn present_traffic(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
+        let Some(store) = self.cluster() else { return self.traffic_with(index) };
+        let is_gone = |peer: &Peer| {
+            matches!(PeerType::from(&peer.kind), PeerType::Workload | PeerType::Pod)
+                && peer.workload().is_some_and(|workload| !index.has_workload(&workload))
+        };
+        let mut tables = self.tables()?.clone();
+        for table in tables.values_mut().flatten() {
+            table.retain(|row| !is_gone(&row.source.peer) && !is_gone(&row.destination.peer));
+        }
+        let last_flow = store.connection().last_flow();
+        Ok(RecordedTraffic::of_cluster(&self.listing.objects, &tables, index, last_flow))
+    }
+
     pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
         if let Some(store) = self.cluster() {
             let last_flow = store.connection().last_flow();
             return Ok(RecordedTraffic::of_cluster(
                 &self.listing.objects,
-                &Tables::new(),
+                self.tables()?,
                 index,
                 last_flow,
             ));

@@ -9,8 +9,8 @@ use std::sync::Arc;
 use ipnet::IpNet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, Time};
 use netenf_api::{Direction, PeerRef, Protocol, UncoveredReason, Violation};
-use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_learn::{PeerType, Workload};
 use netenf_objects::Index;
 use netenf_objects::time::observation_time;
 use netenf_policy::{Endpoint, Labels, PodEndpoint};
@@ -63,9 +63,33 @@ pub(super) fn edges(
     let selectors = objects.iter().flat_map(|stored| selectors(&stored.object)).collect();
     let stored = latest_labels(denied.iter().chain(&passed).copied().collect());
     let mut workloads = Workloads { index, pods: HashMap::new(), stored, selectors };
-    let (listed, violations) = listed_edges(objects, &mut workloads);
+    let (mut listed, violations) = listed_edges(objects, &mut workloads);
+    remove_summaries(&mut listed, &passed, &violations);
     denied.retain(|row| !violations.contains(&connection_key(row)));
     (workloads.join(listed, &passed), workloads.join(Vec::new(), &denied))
+}
+
+/// Removes the evidence of rules for the DNS and for domain names, if `rows` have the real servers.
+fn remove_summaries(
+    listed: &mut Vec<ObservedEdge>,
+    rows: &[&ObservedEdge],
+    violations: &HashSet<u64>,
+) {
+    let call = |edge: &ObservedEdge| (edge.source.peer.workload(), edge.protocol, edge.port);
+    let mut servers = foldhash::HashMap::<_, Vec<_>>::default();
+    for row in rows {
+        servers.entry(call(row)).or_default().push(&row.destination.peer);
+    }
+    listed.retain(|edge| {
+        let peer = &edge.destination.peer;
+        let real = || servers.get(&call(edge)).into_iter().flatten();
+        let is_summary = match (PeerType::from(&peer.kind), &peer.name) {
+            (PeerType::Dns, _) => real().any(|server| server.namespace == peer.namespace),
+            (PeerType::External, Some(name)) => real().any(|server| server.names.contains(name)),
+            _ => false,
+        };
+        !is_summary || violations.contains(&connection_key(edge))
+    });
 }
 
 fn latest_labels(mut rows: Vec<&ObservedEdge>) -> HashMap<Workload, &Labels> {

@@ -106,6 +106,11 @@ impl SavedTable {
         is_changed
     }
 
+    /// Keeps only the `wanted` rows.
+    pub fn retain(&mut self, wanted: impl Fn(&ObservedEdge) -> bool) {
+        self.rows.retain(|_, row| wanted(&row.edge));
+    }
+
     /// The connections that passed, in no particular order.
     pub fn passed(&self) -> impl Iterator<Item = &ObservedEdge> {
         self.rows.values().filter(|row| !row.is_denied).map(|row| &row.edge)

@@ -18,10 +18,11 @@ use crate::deadline::wait_for;
 const NETENF_API: &str = "apis/networkenforcer.kubewarden.io/v1alpha1";
 
 /// The names of a namespaced resource for kubectl, of which the first is its plural, and its group.
-const RESOURCES: [(&[&str], &str); 14] = [
+const RESOURCES: [(&[&str], &str); 15] = [
     (&["workloadnetworkpolicies", "wnp", "workloadnetworkpolicy"], NETENF_API),
     (&["workloadnetworkpolicyproposals", "wnpp", "workloadnetworkpolicyproposal"], NETENF_API),
     (&["workloadnetworkpolicyrevisions", "workloadnetworkpolicyrevision"], NETENF_API),
+    (&["connectiontables", "connectiontable"], NETENF_API),
     (&["flowsources", "flowsource"], NETENF_API),
     (&["networkpolicies", "networkpolicy"], "apis/networking.k8s.io/v1"),
     (&["authorizationpolicies", "authorizationpolicy"], "apis/security.istio.io/v1"),
