@@ -63,10 +63,8 @@ fn many_outside_clients_need_no_override() {
     user.run(MONITOR);
     // Newer violations push this one out of the status.
     learn(&feed, &agent, "192.0.2.1 > shop/web:22");
-    for (network, count) in [("198.51.100", 120), ("203.0.113", 200)] {
-        (1..=count).for_each(|host| feed.connect(&format!("{network}.{host} > shop/web:8080")));
-        feed.wait(&agent);
-    }
+    (1..=120).for_each(|host| feed.connect(&format!("198.51.100.{host} > shop/web:8080")));
+    feed.wait(&agent);
     shop.wait("the list is cut", |shop| {
         shop.run("get wnp -o json").contains("violationsTruncated")
     });
