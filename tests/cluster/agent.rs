@@ -138,6 +138,7 @@ impl Agent {
             line.starts_with("netenf_api_writes_total{")
                 && !line.contains("Lease")
                 && !line.contains("ConfigMap")
+                && !line.contains("ConnectionTable")
         });
         writes.filter_map(|line| line.rsplit(' ').next()?.parse::<u64>().ok()).sum()
     }

@@ -83,7 +83,9 @@ fn is_current(policy: &Value) -> bool {
     policy["status"]["observedGeneration"] == policy["metadata"]["generation"]
 }
 
-/// Whether the request writes an object that the tests compare. Events and leases are not compared.
+/// Whether the request writes an object that the tests compare. Events, leases and connection
+/// tables are not compared.
 fn is_object_write(request: &Request) -> bool {
-    request.is_write() && !request.is_about("events") && !request.is_about("leases")
+    request.is_write()
+        && !["events", "leases", "connectiontables"].into_iter().any(|kind| request.is_about(kind))
 }

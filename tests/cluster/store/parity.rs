@@ -28,6 +28,9 @@ const CHANGING: [&str; 6] = [
     "promote deployment/cache; demote deployment/cache",
 ];
 
+/// A connection table without rows and gaps, in the first version of the encoding.
+const EMPTY_TABLE: &str = "KLUv/SBAAQIAeyJzaW5jZSI6MTc5MDAwMDAwMDAwMDAwMDAwMCwiZW5kcG9pbnRzIjpbXSwicm93cyI6W10sImdhcHMiOltdfQ==";
+
 #[test]
 fn verbs_print_the_same_for_both_stores() {
     let plane = plane();
@@ -70,7 +73,10 @@ fn verbs_print_the_same_for_both_stores() {
 
 fn copy_to_cluster(user: User<'_>, objects: &[Value]) {
     for namespace in ["shop", "monitoring"] {
-        Kubectl::in_new_namespace(user.client, namespace);
+        Kubectl::in_new_namespace(user.client, namespace).apply(&json!({
+            "apiVersion": "networkenforcer.kubewarden.io/v1alpha1", "kind": "ConnectionTable",
+            "metadata": {"name": "netenf"}, "spec": {"version": 1, "rows": 0, "data": EMPTY_TABLE},
+        }));
     }
     let mut list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
     // The end of the recordings, which the agent would store.
