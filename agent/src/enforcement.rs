@@ -221,8 +221,11 @@ impl Enforcement {
 
     /// Returns the steps that remove violations from the policy's status if the policy allows them
     /// now.
-    pub(crate) fn clear_allowed_violations(&self, policy: &WorkloadNetworkPolicy) -> Vec<Step> {
+    pub(crate) fn clear_allowed_violations(
+        &self,
+        state: reconcile::ViolationState<'_>,
+    ) -> Vec<Step> {
         let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        reconcile::clear_allowed_violations(policy, &index)
+        reconcile::clear_allowed_violations(state, &index)
     }
 }

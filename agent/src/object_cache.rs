@@ -45,6 +45,8 @@ pub(crate) struct ObjectCache {
     /// them.
     unreadable: BTreeMap<(Kind, ObjectKey), UnreadableObject>,
     pub(crate) pending: PendingChanges,
+    /// As of the last flush.
+    pub(crate) successes: Arc<netenf_reconcile::Successes>,
 }
 
 // === impl SharedObjectCache ===

@@ -19,6 +19,7 @@ use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
+use netenf_reconcile::Successes;
 
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
@@ -56,6 +57,10 @@ pub(crate) struct ViolationTracker {
     monitor: Monitor,
     /// The connections so far on which the source and the policies disagree.
     pub(crate) differences: Differences,
+    /// When dropped connections have last worked.
+    pub(crate) successes: Successes,
+    /// The violations in the statuses for which that matters.
+    pub(crate) watched: Vec<(ObjectKey, Violation)>,
     /// Whether further reports of a connection give violations, with the count 0.
     pub(crate) keeps_repeats: bool,
     /// Whether the learner has removed traffic. The next result must then have all that is left.
@@ -83,6 +88,17 @@ pub(crate) fn monitored_policies(cache: &ObjectCache, backend: Backend) -> Vec<M
     policies.filter_map(|policy| policy.monitored.clone()).collect()
 }
 
+/// The listed violations that a success may end, each with its policy.
+pub(crate) fn watched_violations(cache: &ObjectCache) -> Vec<(ObjectKey, Violation)> {
+    let mut watched = Vec::new();
+    for (key, policy) in &cache.policies {
+        let Some(status) = &policy.outline.status else { continue };
+        let own = status.listed_violations().filter(|violation| Successes::matter_for(violation));
+        watched.extend(own.map(|violation| (key.clone(), violation.clone())));
+    }
+    watched
+}
+
 impl ViolationTracker {
     /// Evaluates what was learned since the last call. Returns the violations by policy.
     pub(crate) fn evaluate(
@@ -105,6 +121,7 @@ impl ViolationTracker {
         }
         self.keep_new(&mut result);
         self.evaluated_until = self.evaluated_until.max(result.window.map(|(_, last)| last));
+        self.successes.add(&result, self.watched.iter().map(|(_, violation)| violation));
         let lock_index = || index.read().unwrap_or_else(PoisonError::into_inner);
         self.new_traffic.passed.extend_from_slice(&result.edges);
         let attempts = result.denials.iter().filter_map(|denial| attempted(&lock_index(), denial));

@@ -16,7 +16,7 @@ use crate::clock::now;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::Flush;
 use crate::saved_counts::SavedCounts;
-use crate::violations::{ViolationTracker, monitored_policies};
+use crate::violations::{ViolationTracker, monitored_policies, watched_violations};
 
 /// How long an attempt may wait for the report of its answer. A stored item stays, so a closed port
 /// must not be written as unanswered between the reports of the attempt and of the reset.
@@ -182,8 +182,13 @@ pub(super) fn evaluate(
     let policies = monitored_policies(&learning.cache.lock(), learning.backend);
     violations.keeps_repeats = learning.sockets.is_some()
         || learning.source.provider() == netenf_proto::netenf::v1::Provider::Calico;
+    violations.watched = watched_violations(&learning.cache.lock());
     let mut found = violations.evaluate(&learning.index, &policies, result);
-    let cache = learning.cache.lock();
+    let mut cache = learning.cache.lock();
+    cache.successes = Arc::new(violations.successes.clone());
+    violations.watched.retain(|(key, denial)| {
+        cache.outline(key).is_some_and(|policy| cache.successes.has_recovered(policy, denial))
+    });
     for (key, violations) in &mut found {
         // A connection that stays open may have been counted before the policy existed.
         let is_new = |violation: &Violation| {
@@ -194,6 +199,9 @@ pub(super) fn evaluate(
             violation.count = violation.count.max(1);
         }
     }
+    drop(cache);
+    // The reconciler clears the denials that have ended.
+    learning.enqueue(violations.watched.drain(..).map(|(key, _)| key));
     found.retain(|_, violations| !violations.is_empty());
     found
 }

@@ -4,7 +4,7 @@ use std::mem;
 use std::sync::Arc;
 use std::time::Instant;
 
-use netenf_analysis::monitor::merge_violations;
+use netenf_analysis::monitor::{limit_violations, merge_violations};
 use netenf_api::Violation;
 use netenf_learn::proposal::{ConnectionCounts, Proposal};
 use netenf_learn::{Direction, Timestamp, Workload};
@@ -189,7 +189,5 @@ impl PendingChange {
 /// were dropped.
 pub(super) fn merge_with_limit(violations: &mut Vec<Violation>) -> u64 {
     *violations = merge_violations(mem::take(violations));
-    let dropped = violations.len().saturating_sub(MAX_VIOLATIONS);
-    violations.truncate(MAX_VIOLATIONS);
-    dropped.try_into().unwrap_or(u64::MAX)
+    limit_violations(violations, MAX_VIOLATIONS).try_into().unwrap_or(u64::MAX)
 }

@@ -105,10 +105,18 @@ impl Reconciler {
         if is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
             return plan;
         }
-        let policy = policy.filter(reconcile::has_violations);
+        let Some(policy) = policy.filter(reconcile::has_violations) else { return Plan::default() };
+        let names = reconcile::names_of_successors(&policy).into_iter();
+        let successors: Vec<_> =
+            names.filter_map(|name| cache.policy(&ObjectKey::new(&key.namespace, name))).collect();
+        let successes = Arc::clone(&cache.successes);
         drop(cache);
-        let steps = policy.map(|policy| self.enforcement.clear_allowed_violations(&policy));
-        Plan { steps: steps.unwrap_or_default(), draft: None }
+        let state = reconcile::ViolationState {
+            policy: &policy,
+            successors: &successors,
+            successes: &successes,
+        };
+        Plan { steps: self.enforcement.clear_allowed_violations(state), draft: None }
     }
 
     fn plan_application(&self, key: &ObjectKey) -> Option<Step> {
@@ -282,6 +290,7 @@ pub(crate) fn plan_learned(
         proposal,
         policy,
         violations: draft.violations.clone(),
+        successes: &cache.successes,
         learning: Learning {
             learned: learned.map(|(_, unwritten)| unwritten),
             limits: learned.map_or_else(Limits::default, |(learned, _)| learned.limits),

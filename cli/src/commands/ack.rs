@@ -4,13 +4,13 @@ use clap::ValueEnum;
 use netenf_api::violation::MAX_REASON_LENGTH;
 use netenf_policy::Selector;
 use netenf_proposals::label_selector;
-use netenf_store::Stored;
-use netenf_workflow::AcknowledgeRequest;
+
+use netenf_workflow::{AcknowledgeRequest, ConnectionRef};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print};
-use crate::wiring::connections::{ObjectFiles, parse_ids};
+use crate::wiring::connections::ObjectFiles;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::session::Session;
 
@@ -72,33 +72,28 @@ enum Format {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let store = global.with_store()?;
-    if let Some(connections) = parse_ids(&args.ids)? {
-        let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?.with_all_tables();
-        let (traffic, reason) =
-            (session.expected_traffic(&args.objects.state(), &store)?, args.reason.as_deref());
-        let mut plan =
-            netenf_workflow::block_connections(&session, &traffic, &connections, reason)?;
+    let connections: Vec<_> = args.ids.iter().cloned().map(ConnectionRef::Id).collect();
+    // An ID needs no namespace, so that of the context only limits --all.
+    let global = if args.ids.is_empty() { &store } else { global };
+    let request = AcknowledgeRequest {
+        filter: args.endpoints.patterns(global, global.selected_namespace())?,
+        connections: (!connections.is_empty()).then_some(&connections),
+        selector: args.selector.as_ref(),
+        reason: args.reason.as_deref(),
+    };
+    let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?.with_all_tables();
+    let traffic = args.objects.traffic_for(&connections, &session, &store)?;
+    let mut plan = netenf_workflow::acknowledge(&session, traffic.as_ref(), &request)?;
+    if connections.iter().any(|connection| connection.id_of_entry().is_none()) {
         if args.output.is_none() {
             return session.execute_for_connections(global, plan);
         }
         let exit = session.write_plan(&mut plan)?;
         print(&args.ids.iter().map(|id| output::escaped_line(id) + "\n").collect::<String>())?;
+        global.reporter.send(plan.follow_ups);
         return Ok(session.await_agent_quietly(global, exit)?.0);
     }
-    // An ID needs no namespace, so that of the context only limits --all.
-    let global = if args.ids.is_empty() { &store } else { global };
-    let request = AcknowledgeRequest {
-        filter: args.endpoints.patterns(global, global.selected_namespace())?,
-        ids: (!args.ids.is_empty()).then_some(args.ids.as_slice()),
-        reason: args.reason.as_deref(),
-    };
-    let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?;
-    let mut objects: Vec<&Stored> = session.listing().objects.iter().collect();
-    if let Some(selector) = &args.selector {
-        objects.retain(|stored| selector.matches(&label_selector::labels(&stored.object)));
-    }
-    let mut plan = netenf_workflow::acknowledge(&session, &objects, &request);
-    if request.ids.is_none() && !args.yes && !plan.results.is_empty() {
+    if connections.is_empty() && !args.yes && !plan.results.is_empty() {
         let count = pluralize(plan.results.len(), "violation");
         let action = if args.undo {
             format!("report {count} again")

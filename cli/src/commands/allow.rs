@@ -1,20 +1,18 @@
 //! `allow`: adds rules for connections, uncovered items, violations and suggested port ranges.
 
-use std::net::IpAddr;
-
 use ipnet::IpNet;
 use netenf_analysis::endpoint::EndpointPattern;
 use netenf_api::Direction;
 use netenf_policy::ExtendedTarget;
 use netenf_proposals::lifecycle::{AllowedPeer, Resource, rules_with_evidence};
 use netenf_proposals::text::{PeerNames, port_text};
-use netenf_workflow::{AllowBy, ConnectionRef, Level, StoreView as _};
+use netenf_workflow::{AllowBy, AllowRequest, ConnectionRef, Level, StoreView as _};
 
 use super::check::parse_destination;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::list_some;
-use crate::wiring::connections::{ObjectFiles, parse_ids};
+use crate::wiring::connections::{ObjectFiles, parse_cidr};
 use crate::wiring::session::Session;
 
 mod effect;
@@ -109,16 +107,20 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Args { peer: true, .. } => AllowBy::Peer,
         Args { .. } => AllowBy::Narrowest,
     };
-    let of_new_workloads = || netenf_workflow::connections_of_new_workloads(&session, &args.ids);
-    if let Some(connections) = connections.or_else(of_new_workloads) {
-        let traffic = session.expected_traffic(&args.objects.state(), store)?;
-        let mut plan = netenf_workflow::allow_connections(&session, &traffic, &connections, by)?;
+    let traffic = args.objects.traffic_for(&connections, &session, store)?;
+    let request =
+        AllowRequest { connections: &connections, by, namespace: global.selected_namespace() };
+    let mut plan = netenf_workflow::allow(&session, traffic.as_ref(), request)?;
+    // The plan has a line about each connection that it opens at both ends.
+    if plan.follow_ups.len() >= connections.len()
+        || connections.iter().all(|connection| connection.id_of_entry().is_none())
+    {
         if args.dry_run.mode.is_some() {
             session.add_diffs(&mut plan)?;
         }
         return session.execute_for_connections(global, plan);
     }
-    let mut plan = netenf_workflow::allow(&session, &args.ids, global.selected_namespace(), by)?;
+
     session.add_diffs(&mut plan)?;
     let new_rules: Vec<String> = plan
         .objects()
@@ -157,27 +159,19 @@ fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
 }
 
 impl Args {
-    /// `None` for the IDs of single policies.
-    fn connections(&self, global: &GlobalArgs) -> Result<Option<Vec<ConnectionRef>>, CommandError> {
-        let (Some(from), Some(to)) = (&self.from, &self.to) else { return parse_ids(&self.ids) };
+    fn connections(&self, global: &GlobalArgs) -> Result<Vec<ConnectionRef>, CommandError> {
+        let (Some(from), Some(to)) = (&self.from, &self.to) else {
+            return Ok(self.ids.iter().cloned().map(ConnectionRef::Id).collect());
+        };
         let (server, port, protocol) = parse_destination(to)?;
         let parse =
             |text| EndpointPattern::parse(without_external(text), global.selected_namespace());
         let (client, server) = (parse(from)?, parse(server)?);
-        Ok(Some(vec![ConnectionRef::Ends { client, server, transport: (protocol, port) }]))
+        Ok(vec![ConnectionRef::Ends { client, server, transport: (protocol, port) }])
     }
 }
 
 /// Removes the prefix with which messages name an outside server.
 fn without_external(endpoint: &str) -> &str {
     endpoint.strip_prefix("external/").filter(|rest| rest.contains(['.', ':'])).unwrap_or(endpoint)
-}
-
-/// Parses a CIDR. An address without a prefix length is refused, as it is often a mistake.
-fn parse_cidr(text: &str) -> Result<IpNet, String> {
-    match (text.parse(), text.parse::<IpAddr>().map(IpNet::from)) {
-        (Ok(cidr), _) => Ok(cidr),
-        (Err(_), Ok(cidr)) => Err(format!("not a CIDR; write {cidr} for this address")),
-        (Err(_), Err(_)) => Err("not a CIDR; write for example 203.0.113.0/24".to_owned()),
-    }
 }

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use netenf_client::Connection;
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::end_of_trial;
+use netenf_proposals::lifecycle::{Resource, end_of_trial};
 use netenf_proposals::text::{Subcommand, format_duration};
-use netenf_workflow::{Level, Plan};
+use netenf_workflow::{LOADING_TIME, Level, Plan};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
@@ -22,13 +22,16 @@ use crate::wiring::session::Session;
 /// The seconds that are left for reading and writing after the wait.
 const TIME_TO_CONFIRM: i64 = 30;
 
+/// The seconds in which a drop reaches the status of its policy.
+const LATE_FLOWS: i64 = 60;
+
 /// End the trial of protect mode, and keep the policies in force
 ///
 /// After promote --protect --revert-after TIME, the agent returns the policy to monitor mode unless
 /// you confirm it in time. It also does so if you can no longer reach the cluster.
 ///
 /// For namespace/NAME it waits for late flows, and refuses while the trial has blocked a connection
-/// that nobody has decided, or while a node sends no flows.
+/// that nobody has decided, while a node sends no flows, or if a policy is in monitor mode.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Show what the trial of a namespace has blocked, and keep its policies
@@ -51,8 +54,8 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with = "names")]
     all: bool,
     /// Time that namespace/NAME waits for late reports of blocked connections, instead of a minute
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = clock::parse_seconds)]
-    wait: i64,
+    #[arg(long, value_name = "TIME",  value_parser = clock::parse_seconds)]
+    wait: Option<i64>,
     #[command(flatten)]
     dry_run: DryRunArgs,
 }
@@ -84,7 +87,7 @@ fn confirm_namespace(
         // No report of a blocked connection can arrive, so there is nothing to wait for.
         return session.execute_for_namespace(namespace, plan);
     }
-    if is_written && wait <= 0 && args.wait > 0 {
+    if is_written && wait <= 0 && args.wait != Some(0) {
         let text = "the trial ends too soon to wait for late flows";
         let command = Subcommand::Violations.with(["--watch"]).in_namespace(namespace);
         plan.warnings.push(Level::Warning.message(text).with_hint(advice![command, " shows them"]));
@@ -103,10 +106,25 @@ fn confirm_namespace(
 }
 
 /// The `wanted` seconds, or fewer if the trial would end meanwhile.
-fn time_to_wait(global: &GlobalArgs, session: &Session, namespace: &str, wanted: i64) -> i64 {
+fn time_to_wait(
+    global: &GlobalArgs,
+    session: &Session,
+    namespace: &str,
+    wanted: Option<i64>,
+) -> i64 {
     let objects = session.listing().objects.iter().map(|stored| &stored.object);
     let own = objects.filter(|object| object.key().namespace == namespace);
     let now = global.cluster.as_ref().map_or_else(clock::now, Connection::server_time);
+    // Drops count only once the network has had time to load the new rules.
+    let loaded = own
+        .clone()
+        .flat_map(Resource::evidence)
+        .filter_map(|rule| rule.effective_at.as_ref())
+        .max();
+    let loading = loaded
+        .map_or(0, |time| time.0.as_second() - now.as_second())
+        .clamp(0, LOADING_TIME.as_secs());
+    let wanted = wanted.unwrap_or(LATE_FLOWS + loading);
     let left = own.filter_map(end_of_trial).map(|end| end.as_second() - now.as_second()).min();
     left.map_or(wanted, |left| wanted.min(left - TIME_TO_CONFIRM))
 }

@@ -6,13 +6,15 @@ use netenf_analysis::violation_list::{self, ListedViolation, deciding_rule};
 use netenf_api::{Violation, ViolationReason};
 use netenf_client::{ClientError, Connection};
 use netenf_proposals::advice;
+use netenf_proposals::connection::KeptBlocked;
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::{
     Advice, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
 };
 use netenf_store::Stored;
 use netenf_workflow::{
-    ConnectionKey, StoreView as _, UncoveredConnections, allow_into, group_drops,
+    ConnectionKey, StoreView as _, Successes, UncoveredConnections, allow_into, group_drops,
+    is_before_its_rule,
 };
 
 use crate::args::GlobalArgs;
@@ -159,7 +161,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             && is_recent(denial)
             && args.selects_denial(denial, &search.objects)
     });
-    let hidden = if args.acknowledged { 0 } else { remove_acknowledged(&mut entries) };
+    // The other formats and the exit code are about the violation of each policy.
+    let kept_blocked = if args.is_for_people() && !args.exit_code && !args.recording.is_given() {
+        KeptBlocked::of(session.objects().iter().map(|stored| &stored.object))
+    } else {
+        KeptBlocked::default()
+    };
+    let hidden =
+        if args.acknowledged { 0 } else { remove_acknowledged(&mut entries, &kept_blocked) };
     print(&args.text(global, &entries, &denials)?)?;
     args.report_hints(&entries);
     args.report_drop_hint(&denials);
@@ -191,9 +200,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         } else {
             args.no_violations_message(global, &search.objects)
         });
-        if !has_violations && !args.recording.is_given() {
-            report_uncovered(&search.objects);
-        }
+    }
+    let has_rows = args.is_for_people() && (hidden > 0 || !entries.is_empty());
+    if !args.recording.is_given() && (has_rows || !has_violations) {
+        report_uncovered(&search.objects);
     }
     if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
         report("warning: no policy is selected, so --exit-code checks nothing");
@@ -306,10 +316,14 @@ impl Args {
         learner.close_connections();
         let mut outcome = learner.result();
         let policies = monitored_policies(session.objects());
-        let entries = violation_list::recorded_violations(
-            objects,
-            session.find_violations(&policies, &mut outcome, &index),
-        );
+        let found = session.find_violations(&policies, &mut outcome, &index);
+        let successes = Successes::of(&outcome, found.values().flatten());
+        let mut entries = violation_list::recorded_violations(objects, found);
+        entries.retain_mut(|ListedViolation { policy, violation, acknowledged }| {
+            let Some(policy) = policy.object.as_policy() else { return true };
+            acknowledged.take_if(|known| successes.ends_acknowledgement(policy, known, violation));
+            !is_before_its_rule(policy, violation) && !successes.has_recovered(policy, violation)
+        });
         // Without a policy of ours, only flows that are missing matter.
         let has_store = global.cluster.is_some() || global.folder().is_some();
         if has_store
@@ -398,7 +412,22 @@ impl Args {
 fn report_uncovered(objects: &[&Stored]) {
     let objects = objects.iter().map(|stored| &stored.object);
     let policies = objects.filter(|object| object.as_policy().is_some());
-    let count = UncoveredConnections::of(policies).count();
+    let mut earlier = UncoveredConnections::default();
+    for policy in policies {
+        let listed: Vec<_> = policy
+            .violations()
+            .iter()
+            .map(|violation| Some(ConnectionKey::of_violation(policy, violation)))
+            .collect();
+        earlier.add(
+            policy,
+            policy
+                .uncovered()
+                .iter()
+                .filter(|item| !listed.contains(&ConnectionKey::of_item(policy, item))),
+        );
+    }
+    let count = earlier.count();
     if count > 0 {
         let connections = pluralize(count, "earlier connection");
         report_advice(advice![
@@ -413,8 +442,13 @@ fn connection_of(entry: &ListedViolation<'_>) -> ConnectionKey {
 }
 
 /// Removes acknowledged violations, and returns the number of their connections.
-fn remove_acknowledged(entries: &mut Vec<ListedViolation<'_>>) -> usize {
-    let removed = entries.extract_if(.., |entry| entry.acknowledged.is_some());
+fn remove_acknowledged(
+    entries: &mut Vec<ListedViolation<'_>>,
+    kept_blocked: &KeptBlocked,
+) -> usize {
+    let removed = entries.extract_if(.., |entry| {
+        entry.acknowledged.is_some() || kept_blocked.contains(&connection_of(entry))
+    });
     netenf_workflow::group_by_connection(removed.map(|entry| (connection_of(&entry), ()))).len()
 }
 

@@ -1,16 +1,21 @@
-//! Shows the connections that nobody has decided, and asks about them.
+//! Shows the connections that nobody has decided.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 
+use ipnet::IpNet;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_proposals::text::{Command, Subcommand};
-use netenf_workflow::{AllowBy, Connection, ConnectionRef, Opening};
+use netenf_workflow::{Connection, ConnectionRef};
 use serde::Serialize;
 
 use super::StateArgs;
 use super::session::Session;
 use crate::args::GlobalArgs;
-use crate::error::{CommandError, Exit};
+use crate::error::CommandError;
 use crate::output::{self, escaped_line, print};
+
+mod prompt;
 
 /// The most connections that are printed or asked about at once.
 const MAX_SHOWN: usize = 50;
@@ -50,15 +55,22 @@ pub(crate) struct ConnectionJson<'a> {
     ack: String,
 }
 
-/// What the user has answered.
-#[derive(Default)]
-pub(crate) struct Answers {
-    narrowest: Vec<ConnectionRef>,
-    any: Vec<ConnectionRef>,
-    blocked: Vec<ConnectionRef>,
-}
-
 impl ObjectFiles {
+    /// The traffic in which `connections` are found; `None` if all are IDs that a status lists.
+    pub(crate) fn traffic_for(
+        &self,
+        connections: &[ConnectionRef],
+        session: &Session,
+        global: &GlobalArgs,
+    ) -> Result<Option<RecordedTraffic>, CommandError> {
+        if self.cluster_state.is_empty()
+            && connections.iter().all(|connection| connection.id_of_entry().is_some())
+        {
+            return Ok(None);
+        }
+        session.expected_traffic(&self.state(), global).map(Some)
+    }
+
     pub(crate) fn state(&self) -> StateArgs {
         StateArgs { cluster_state: self.cluster_state.clone(), ..StateArgs::default() }
     }
@@ -107,36 +119,6 @@ impl Undecided<'_> {
         all.collect()
     }
 
-    /// Asks about each connection, until the input ends.
-    pub(crate) fn ask(&self) -> Result<Answers, CommandError> {
-        let (mut answers, count) = (Answers::default(), self.connections.len());
-        for (position, connection) in self.connections.iter().enumerate().take(MAX_SHOWN) {
-            let (number, evidence) = (position + 1, connection.evidence());
-            output::report(&escaped_line(&format!("({number}/{count}) {connection}: {evidence}")));
-            let opening = connection.opening();
-            let can_allow = !matches!(opening, Opening::Network | Opening::Impossible(_));
-            let allow =
-                if can_allow { format!("[a] allow {}, ", opening.scope()) } else { String::new() };
-            let question = format!("  {allow}[b] keep it blocked, [s] skip?");
-            let chosen = loop {
-                match output::ask(&question)?.as_deref() {
-                    Some("a" | "allow") if matches!(opening, Opening::Any | Opening::AnyCaller) => {
-                        break Some(&mut answers.any);
-                    }
-                    Some("a" | "allow") if can_allow => break Some(&mut answers.narrowest),
-                    Some("b" | "block") => break Some(&mut answers.blocked),
-                    Some("s" | "skip") => break None,
-                    Some(_) => {}
-                    None => return Ok(answers),
-                }
-            };
-            if let Some(list) = chosen {
-                list.push(ConnectionRef::Id(connection.id().to_owned()));
-            }
-        }
-        Ok(answers)
-    }
-
     fn allow_command(&self, connection: &Connection) -> Option<String> {
         let flags = connection.opening().flags()?;
         Some(self.line(Subcommand::Allow.with([connection.id()]).with(flags)))
@@ -153,51 +135,11 @@ impl Undecided<'_> {
     }
 }
 
-impl Answers {
-    /// Whether every question was skipped.
-    pub(crate) fn is_empty(&self) -> bool {
-        self.narrowest.is_empty() && self.any.is_empty() && self.blocked.is_empty()
-    }
-
-    /// Stores the answers, as `allow` and `ack` would.
-    pub(crate) fn write(&self, global: &GlobalArgs, state: &StateArgs) -> Result<(), CommandError> {
-        let decisions = [
-            (&self.narrowest, Some(AllowBy::Narrowest)),
-            (&self.any, Some(AllowBy::Any(&[]))),
-            (&self.blocked, None),
-        ];
-        for (connections, by) in decisions.into_iter().filter(|(list, _)| !list.is_empty()) {
-            let session = Session::open_for_change(global, "promote", None)?;
-            let traffic = session.expected_traffic(state, global)?;
-            let mut plan = match by {
-                Some(by) => {
-                    netenf_workflow::allow_connections(&session, &traffic, connections, by)?
-                }
-                None => netenf_workflow::block_connections(
-                    &session,
-                    &traffic,
-                    connections,
-                    Some(UNWANTED),
-                )?,
-            };
-            session.write_plan(&mut plan)?;
-            global.reporter.send(plan.follow_ups);
-            session.await_agent_quietly(global, Exit::Done)?;
-        }
-        Ok(())
-    }
-}
-
-/// The IDs as connections; `None` if they are those of violations or uncovered items.
-pub(crate) fn parse_ids(ids: &[String]) -> Result<Option<Vec<ConnectionRef>>, CommandError> {
-    match ids.iter().filter(|id| Connection::is_id(id)).count() {
-        0 => Ok(None),
-        count if count == ids.len() => {
-            Ok(Some(ids.iter().cloned().map(ConnectionRef::Id).collect()))
-        }
-        _ => Err(CommandError::usage("the IDs of connections cannot be mixed with other IDs")
-            .with_hint(
-                "run the command once for those that begin with c, and once for the others",
-            )),
+/// Parses a CIDR. An address without a prefix length is refused, as it is often a mistake.
+pub(crate) fn parse_cidr(text: &str) -> Result<IpNet, String> {
+    match (text.parse(), text.parse::<IpAddr>().map(IpNet::from)) {
+        (Ok(cidr), _) => Ok(cidr),
+        (Err(_), Ok(cidr)) => Err(format!("not a CIDR; write {cidr} for this address")),
+        (Err(_), Err(_)) => Err("not a CIDR; write for example 203.0.113.0/24".to_owned()),
     }
 }

@@ -6,7 +6,9 @@ use std::mem;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
-use netenf_analysis::recorded_traffic::{RecordedTraffic, SavedEdge, Timeline, read_edges};
+use netenf_analysis::recorded_traffic::{
+    RecordedTraffic, SavedEdge, Timeline, read_edges, use_later_labels,
+};
 use netenf_api::{Direction, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
@@ -162,13 +164,17 @@ impl LearnedState {
 
     /// The recorded connections, and then the denied attempts.
     pub(crate) fn edges_and_attempts(&self) -> Vec<ObservedEdge> {
-        SavedEdge::all_observed(self.edges.iter().chain(&self.attempts))
+        let mut edges = SavedEdge::all_observed(self.edges.iter().chain(&self.attempts));
+        use_later_labels(&mut edges);
+        edges
     }
 
     /// The recorded traffic. If `index` does not show how policies are enforced, it gets what is
     /// known about that.
     pub(crate) fn traffic(&self, index: Index) -> RecordedTraffic {
-        let (mut index, edges) = (self.with_enforcement(index), self.edges());
+        let mut index = self.with_enforcement(index);
+        let mut edges = self.edges();
+        use_later_labels(&mut edges);
         index.add_seen_resolvers(&edges);
         let timeline = Timeline::Recordings(self.recorded());
         RecordedTraffic {

@@ -46,12 +46,15 @@ fn hides_acknowledged_violations() {
     exit 0
     ----- stderr -----
     hidden: 1 acknowledged connection; --acknowledged also shows these
+    note: the policies have no rule for 3 earlier connections; see kubectl netenf diff --dir policies
     ");
     insta::assert_snapshot!(environment.run("violations --acknowledged -n shop --dir policies"), @"
     exit 0
     ----- stdout -----
     ID          LAST   COUNT   FROM                  TO                      PORT       DIR      MODE      REASON    STATE
     cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule   acknowledged
+    ----- stderr -----
+    note: the policies have no rule for 3 earlier connections; see kubectl netenf diff -n shop --dir policies
     ");
     let json = environment.run_ok("violations --acknowledged -o json --dir policies");
     let json: Value = serde_json::from_str(&json).unwrap();

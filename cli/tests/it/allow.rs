@@ -16,6 +16,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z (dry run)
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
@@ -25,6 +26,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows ujr958z
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
@@ -48,6 +50,7 @@ fn allows_a_cidr_that_contains_the_seen_addresses() {
     insta::assert_snapshot!(environment.run(&format!("allow {id} --cidr 198.51.100.0/24 --dir policies")), @"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: cannot allow traffic in proposal shop/deployment-web-egress: 203.0.113.7/32, 203.0.113.8/32, 203.0.113.9/32 is not in 198.51.100.0/24
     hint: give a wider CIDR or more of them, or allow the addresses themselves
     ");
@@ -90,7 +93,7 @@ fn allows_a_workload_by_its_pod_labels() {
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows uv1v9c5
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
     new rules in shop/deployment-web-egress: to shop/statefulset/db on 9999/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
@@ -105,6 +108,7 @@ fn allows_a_workload_by_its_pod_labels() {
     insta::assert_snapshot!(environment.run(&format!("allow {id} --dir policies")), @r#"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: no uncovered connection or violation has the id "uv1v9c5"
     hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
@@ -160,12 +164,14 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     insta::assert_snapshot!(environment.run("allow u --dir policies"), @r#"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: the id "u" is too short
     hint: give at least 4 characters
     "#);
     insta::assert_snapshot!(environment.run("allow nothing --dir policies"), @r#"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: no uncovered connection or violation has the id "nothing"
     hint: kubectl netenf diff --dir policies and kubectl netenf violations --dir policies show the ids
     "#);
@@ -173,6 +179,7 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     insta::assert_snapshot!(environment.run(&format!("allow {id} -n monitoring --dir policies")), @r#"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: no uncovered connection or violation has the id "ujr958z"
     hint: kubectl netenf diff -n monitoring --dir policies and kubectl netenf violations -n monitoring --dir policies show the ids
     "#);
@@ -188,6 +195,7 @@ fn rejects_short_unknown_and_unsuitable_ids() {
     insta::assert_snapshot!(environment.run(&format!("allow {id} --peer --dir policies")), @"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: cannot allow traffic in proposal shop/deployment-web-egress: the labels of the pods of ujr958z are not known
     hint: give the pods a label that does not change and let them connect again, or write the rule by hand
     ");
@@ -212,9 +220,10 @@ fn warns_about_a_cidr_for_pods() {
     ----- stdout -----
     shop/workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-web-egress allows uv1v9c5 (dry run)
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
     warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow ugjtth2 -n shop --dir policies
+    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
     new rules in shop/deployment-web-egress: to 10.99.0.0/16 on 9999/TCP
     ");
 }
@@ -246,6 +255,7 @@ fn rejects_an_id_of_three_characters() {
     insta::assert_snapshot!(environment.run(&format!("allow {} --dir policies", &id[..3])), @r#"
     exit 1
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     error: the id "ujr" is too short
     hint: give at least 4 characters
     "#);

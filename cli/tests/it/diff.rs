@@ -185,9 +185,9 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     exit 1
     ----- stdout -----
     POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
     recorded connections that would be denied: 8 of 126
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
@@ -204,9 +204,9 @@ fn against_traffic_lists_connections_that_would_be_denied() {
     ----- stdout -----
     | Policy | From | To | Port | Count | Reason | Uncovered |
     |---|---|---|---|---|---|---|
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.7) | 443/TCP | 3 | no-rule | ujr958z |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.8) | 443/TCP | 2 | no-rule | ujr958z |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.9) | 443/TCP | 3 | no-rule | ujr958z |
+    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.7) | 443/TCP | 3 | no-rule | c7e1eb683 |
+    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.8) | 443/TCP | 2 | no-rule | c7e1eb683 |
+    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.9) | 443/TCP | 3 | no-rule | c7e1eb683 |
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     ");
@@ -416,9 +416,9 @@ fn against_traffic_applies_cluster_wide_policies() {
     exit 1
     ----- stdout -----
     POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   ujr958z
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
     recorded connections that would be denied: 8 of 126
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
@@ -432,9 +432,9 @@ fn against_traffic_applies_cluster_wide_policies() {
     exit 1
     ----- stdout -----
     POLICY                       FROM                  TO                                      PORT      COUNT   REASON                                 UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       denied-by-ClusterNetworkPolicy/guard   ujr958z
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   ujr958z
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
+    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
     recorded connections that would be denied: 8 of 126
     ");
     insta::assert_snapshot!(environment.run(
@@ -444,7 +444,7 @@ fn against_traffic_applies_cluster_wide_policies() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
     PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 0            pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
@@ -506,12 +506,12 @@ fn ignores_only_network_policies_that_the_agent_created() {
         format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
     };
     insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58        FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58          FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
     recorded connections that would be denied: 58 of 126
     error: not promoted: 4 checks failed (deployment-web-egress)
     ");
     insta::assert_snapshot!(traffic("foreign.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0         pass
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0           pass
     recorded connections that would be denied: 0 of 126
     warning: NetworkPolicy shop/deployment-web-egress: conflicts with the WorkloadNetworkPolicy of the same name, which does not control it: delete it or rename one of them
     ");

@@ -121,14 +121,14 @@ fn writes_a_file_per_object_and_a_kustomization() {
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     warning: shop/deployment-web-egress fails the preflight
-      uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])
+      uncovered: 1 (api.example.com 443/TCP external [c7e1eb683]), kept blocked: 1
       recorded connections that would be denied: 8, all of them listed as uncovered
       - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
       - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
     warning: shop/deployment-web-ingress fails the preflight
       no rules: everything would be denied
-      uncovered: 1 (n2 8080/TCP never answered [u986z0k])
+      uncovered: 1 (n2 8080/TCP never answered [c439ee66b])
     5 objects and kustomization.yaml written to deploy
     ");
     insta::assert_snapshot!(exported_files(&environment), @"

@@ -10,6 +10,7 @@ use serde_json::Value;
 use crate::environment::{Environment, NOW};
 
 mod ambient;
+mod answers;
 mod new_workloads;
 mod reports;
 mod rows;
@@ -221,7 +222,7 @@ fn a_scan_is_one_row() {
 #[case::dns_proxy("promote namespace/shop --dns-proxy", 2, "needs the agent")]
 #[case::not_a_namespace("promote deploy/web -n shop --dns-proxy", 2, "is for a whole namespace")]
 #[case::unknown_id("allow c0000000", 1, "no connection has the id")]
-#[case::mixed_ids("allow c0000000 u0000000", 2, "cannot be mixed")]
+#[case::mixed_ids("allow c7e1eb683 u0000000", 1, "has the id \"u0000000")]
 #[case::misspelled(
     "allow --from deploy/wbe --to sts/db:5432 -n shop",
     1,

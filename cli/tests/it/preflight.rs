@@ -215,11 +215,11 @@ fn the_summary_has_each_result_once() {
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
       - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
       hint: allow what is listed as uncovered, or keep it blocked
-    PREFLIGHT  FAIL      uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])
+    PREFLIGHT  FAIL      uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])
       in deployment-web-egress
-    PREFLIGHT  FAIL      uncovered: 1 (n2 8080/TCP never answered [u986z0k])
+    PREFLIGHT  FAIL      uncovered: 1 (n2 8080/TCP never answered [c439ee66b])
       in deployment-web-ingress
-    PREFLIGHT  FAIL      uncovered: 1 (web 9999/TCP never answered [ugjtth2])
+    PREFLIGHT  FAIL      uncovered: 1 (web 9999/TCP never answered [cc51c3553])
       in statefulset-db-ingress
       hint: allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all
     PREFLIGHT  FAIL      window 25h < 30h

@@ -70,7 +70,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                     pass
     PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 0  pass
-    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [ujr958z], db 9999/TCP never answered [uv1v9c5])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
+    PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  FAIL  (allow what is listed as uncovered, or keep it blocked)
       - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
@@ -85,17 +85,17 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --deny-uncovered all")), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                                  FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              FAIL  (wait until no new rules appear, or accept with --accept new-rules)
-    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
-      - api.example.com 443/TCP external [ujr958z]
-      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                                      FAIL  (record longer, or accept with --accept window)
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1                  FAIL  (wait until no new rules appear, or accept with --accept new-rules)
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
+      - api.example.com 443/TCP external [c7e1eb683]
+      - db 9999/TCP never answered [cc51c3553]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                    pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                        pass
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     error: not promoted: 2 checks failed (deployment-web-egress)
@@ -105,17 +105,17 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --deny-uncovered all")), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress  window 25h < 30h                                  accepted
-    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1              accepted
-    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
-      - api.example.com 443/TCP external [ujr958z]
-      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress  window 25h < 30h                                      accepted
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 2d: 1                  accepted
+    PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
+      - api.example.com 443/TCP external [c7e1eb683]
+      - db 9999/TCP never answered [cc51c3553]
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
     PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress  DNS is allowed                                    pass
+    PREFLIGHT  deployment-web-egress  DNS is allowed                                        pass
     workloadnetworkpolicy.networkenforcer.kubewarden.io/deployment-web-egress promoted (protect)
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
@@ -290,8 +290,8 @@ fn time_without_a_recording_does_not_count() {
         lines.map(|line| line.to_owned() + "\n").collect::<String>()
     });
     insta::assert_snapshot!(outputs[0], @"
-    PREFLIGHT  deployment-web-egress  window 14s < 24h, not counting 23h without any flow        FAIL  (record longer, or accept with --accept window)
-    PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 1                       FAIL  (wait until no new rules appear, or accept with --accept new-rules)
+    PREFLIGHT  deployment-web-egress  window 14s < 24h, not counting 23h without any flow          FAIL  (record longer, or accept with --accept window)
+    PREFLIGHT  deployment-web-egress  new rules in the last recorded 1h: 1                         FAIL  (wait until no new rules appear, or accept with --accept new-rules)
     window      14s (2026-09-01T08:00:00Z to 2026-09-02T08:00:07Z, 23h without any flow)
     ");
     assert!(outputs.iter().all(|one| *one == outputs[0]), "{outputs:#?}");
@@ -342,26 +342,26 @@ fn one_failed_preflight_prevents_all_changes() {
     insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --deny-uncovered all --dir policies"), @"
     exit 1
     ----- stdout -----
-    PREFLIGHT  deployment-web-egress   window 25h >= 24h                                 pass
-    PREFLIGHT  deployment-web-egress   new rules in the last recorded 1h: 0              pass
-    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (ujr958z, uv1v9c5)  decided
-      - api.example.com 443/TCP external [ujr958z]
-      - db 9999/TCP never answered [uv1v9c5]
+    PREFLIGHT  deployment-web-egress   window 25h >= 24h                                     pass
+    PREFLIGHT  deployment-web-egress   new rules in the last recorded 1h: 0                  pass
+    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
+      - api.example.com 443/TCP external [c7e1eb683]
+      - db 9999/TCP never answered [cc51c3553]
     PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, all of them listed as uncovered  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [ujr958z]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [ujr958z]
+      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
+      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
     PREFLIGHT  deployment-web-egress   enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress   DNS is allowed                                    pass
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                 pass
-    PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0              pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)           decided
-      - n2 8080/TCP never answered [u986z0k]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0      pass
+    PREFLIGHT  deployment-web-egress   DNS is allowed                                        pass
+    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                     pass
+    PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0                  pass
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (c439ee66b)             decided
+      - n2 8080/TCP never answered [c439ee66b]
+    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0          pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1            warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
+    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1                warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
       - shop/deployment/cache has no pod, and was not seen in the window
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied              FAIL  (learn longer, allow what is uncovered, or deny everything with --deny-all)
+    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                  FAIL  (learn longer, allow what is uncovered, or deny everything with --deny-all)
     ----- stderr -----
     note: using the objects of state.yaml, as learn did
     error: not promoted: 1 check failed (deployment-web-ingress)
@@ -373,8 +373,8 @@ fn one_failed_preflight_prevents_all_changes() {
     ----- stdout -----
     PREFLIGHT  deployment-web-ingress  window 25h >= 24h                             pass
     PREFLIGHT  deployment-web-ingress  new rules in the last recorded 1h: 0          pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (u986z0k)       decided
-      - n2 8080/TCP never answered [u986z0k]
+    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (c439ee66b)     decided
+      - n2 8080/TCP never answered [c439ee66b]
     PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0  pass
     PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1        warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)

@@ -156,14 +156,15 @@ fn after_all_advice_only_the_unseen_pool_fails() {
 #[test]
 fn allow_names_the_id_at_the_other_end() {
     let environment = learn("cilium");
-    let [client, server] = ["deployment-worker-egress", "deployment-stats-ingress"]
-        .map(|name| environment.uncovered_id(name, "Unanswered"));
+    let client = environment.uncovered_id("deployment-worker-egress", "Unanswered");
     let allow = |id| environment.run(&format!("allow {id} -A --dir policies")).stderr;
-    assert_eq!(
-        advice(&allow(&client)).collect::<Vec<_>>(),
-        [format!("{server} -n shop --dir policies")]
+    let output = allow(&client);
+    let [arguments] = &Vec::from_iter(advice(&output))[..] else { panic!("{output}") };
+    assert!(
+        environment
+            .run_ok(&format!("allow {arguments}"))
+            .contains("deployment-stats-ingress allows")
     );
-    assert_eq!(advice(&allow(&server)).count(), 0);
 }
 
 #[test]

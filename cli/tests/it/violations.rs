@@ -32,6 +32,7 @@ fn lists_the_violations_of_policies() {
     cf3be91c9   28m    3       shop/deployment/web   shop/deployment/cache   6379/TCP   egress   monitor   no-rule
     ----- stderr -----
     hint: kubectl netenf allow ID -n shop --dir policies opens both ends, and kubectl netenf ack ID --reason TEXT -n shop --dir policies keeps a connection blocked
+    note: the policies have no rule for 3 earlier connections; see kubectl netenf diff -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("violations -o wide --dir policies"), @"
     exit 0

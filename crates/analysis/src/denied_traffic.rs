@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_api::Mode;
-use netenf_objects::Diagnostic;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
 
 use crate::evaluator::monitor::{self, DeniedTraffic, MonitoredPolicy};
@@ -29,16 +30,26 @@ pub fn find_denied(
     objects: &[&Resource],
     traffic: &RecordedTraffic,
 ) -> (Vec<DeniedTraffic>, Vec<Diagnostic>) {
+    find_denied_among(stored, objects, &traffic.index, &traffic.edges)
+}
+
+/// The same for other `edges` than those that passed.
+pub fn find_denied_among(
+    stored: &[Stored],
+    objects: &[&Resource],
+    index: &Index,
+    edges: &[ObservedEdge],
+) -> (Vec<DeniedTraffic>, Vec<Diagnostic>) {
     let protecting = |object: &&Resource| MonitoredPolicy::in_mode(object, Mode::Protect);
     let mut policies: Vec<MonitoredPolicy> = objects.iter().filter_map(protecting).collect();
-    let conflicts = monitor::name_conflicts(&traffic.index, &policies).collect();
+    let conflicts = monitor::name_conflicts(index, &policies).collect();
     let names: BTreeSet<(String, String)> =
         policies.iter().map(|policy| (policy.namespace.clone(), policy.name.clone())).collect();
     policies.extend(monitored_policies(stored.iter().filter(|other| {
         let key = other.object.key();
         !names.contains(&(key.namespace, key.name))
     })));
-    let mut denied = monitor::find_denied_traffic(&traffic.index, &policies, &traffic.edges);
+    let mut denied = monitor::find_denied_traffic(index, &policies, edges);
     denied.retain(|traffic| names.contains(&traffic.policy));
     (denied, conflicts)
 }

@@ -6,6 +6,7 @@ use netenf_objects::Index;
 use netenf_objects::enforcer::Enforcer;
 use netenf_policy::{Layer, Policy};
 use netenf_proposals::advice;
+use netenf_proposals::connection::KeptBlocked;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::{Advice, Subcommand};
 
@@ -40,14 +41,14 @@ pub use blind_spots::{
 };
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
-pub use expected::{DeclaredConnection, Host, control_plane_calls, end_name};
+pub use expected::{DeclaredConnection, Host, control_plane_calls};
 pub use named_peer::peer_of_pattern;
 pub use outlook::{DeniedDeclaration, KnownConnections, Outlook};
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
 use traffic::{connection, traffic, uncovered};
-pub use traffic::{find_accepted, find_uncovered};
+pub use traffic::{find_uncovered, is_kept_blocked, key_of_denied};
 use window::{quiet, window};
 
 /// The result of one check.
@@ -101,6 +102,8 @@ pub struct PreflightInput<'a> {
     pub recorded: &'a RecordedTime,
     /// Recorded traffic that enforcing would block; `None` if no traffic was recorded.
     pub denied: Option<&'a [DeniedTraffic]>,
+    /// The connections that a person keeps blocked.
+    pub kept_blocked: &'a KeptBlocked,
     /// Whether connections of the object's workload were recorded.
     pub is_recorded: bool,
     /// The cluster's objects.

@@ -1,6 +1,7 @@
 //! The connections that a folder or a cluster has recorded.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{FlowSourceStatus, PeerRef};
@@ -21,7 +22,8 @@ mod gap;
 mod saved_edge;
 mod table;
 
-pub use evidence::subject;
+pub use netenf_proposals::lifecycle::peer::subject;
+
 pub use gap::{GapCause, TableGap};
 pub use saved_edge::{SavedEdge, SavedEndpoint, read_edges};
 pub use table::{DecodeError, KnownRows, SavedTable, namespaces_of};
@@ -82,7 +84,8 @@ impl RecordedTraffic {
             Some(end) => Timeline::AgentUntil(end.as_second()),
             None => Timeline::Recordings(RecordedTime::default()),
         };
-        let (edges, denied) = evidence::edges(objects, tables, &index);
+        let (mut edges, denied) = evidence::edges(objects, tables, &index);
+        use_later_labels(&mut edges);
         index.add_seen_resolvers(&edges);
         Self {
             edges,
@@ -138,6 +141,46 @@ impl Timeline {
         match self {
             Self::Recordings(time) => time.clone(),
             Self::AgentUntil(end) => evidence::recorded(object, *end),
+        }
+    }
+}
+
+/// Gives pods that no selector can match the labels that their workload has got since. Its next pods
+/// have these too.
+pub fn use_later_labels(edges: &mut [ObservedEdge]) {
+    // Edges share their endpoints, so each is looked at once.
+    let mut ends = HashMap::new();
+    for edge in &*edges {
+        for end in [&edge.source, &edge.destination] {
+            let (last, _) = ends.entry(Arc::as_ptr(end)).or_insert((edge.last, end));
+            *last = edge.last.max(*last);
+        }
+    }
+    let lacks_labels = |end: &ObservedEndpoint| {
+        end.peer.namespace.is_some()
+            && end.labels.as_ref().is_none_or(|labels| label::stable(labels).is_empty())
+    };
+    let (old, mut others): (Vec<_>, Vec<_>) =
+        ends.into_values().partition(|(_, end)| lacks_labels(end));
+    if old.is_empty() {
+        return;
+    }
+    others.sort();
+    let latest: BTreeMap<_, _> = others
+        .into_iter()
+        .filter_map(|(last, end)| Some((end.peer.workload()?, (last, end.labels.as_ref()?))))
+        .collect();
+    let replaced = old.into_iter().filter_map(|(last, end)| {
+        let &(_, labels) = latest.get(&end.peer.workload()?).filter(|(later, _)| *later > last)?;
+        Some((
+            Arc::as_ptr(end),
+            Arc::new(ObservedEndpoint { peer: end.peer.clone(), labels: Some(labels.clone()) }),
+        ))
+    });
+    let replaced: HashMap<_, _> = replaced.collect();
+    for end in edges.iter_mut().flat_map(|edge| [&mut edge.source, &mut edge.destination]) {
+        if let Some(later) = replaced.get(&Arc::as_ptr(end)) {
+            *end = Arc::clone(later);
         }
     }
 }

@@ -21,7 +21,7 @@ use crate::evaluator::monitor::DeniedTraffic;
 use crate::fit::{lacks_namespace, workload_of};
 use crate::preflight::{DeclaredConnection, RecordedTime};
 use crate::recorded_traffic::Timeline;
-use crate::recorded_traffic::evidence::subject;
+use crate::recorded_traffic::subject;
 
 mod activity;
 

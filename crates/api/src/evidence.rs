@@ -116,6 +116,9 @@ pub struct RuleEvidence {
     /// The first few objects and fields of the manifests that declare the connection.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub declared_by: Vec<String>,
+    /// When a person allowed the connection, plus the time that the rule needs to take effect; earlier flows are no violations.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effective_at: Option<Time>,
 }
 
 /// Two pods between which a connection was observed.
@@ -243,6 +246,7 @@ impl RuleEvidence {
             notes: Vec::new(),
             example: None,
             declared_by: Vec::new(),
+            effective_at: None,
         }
     }
 }

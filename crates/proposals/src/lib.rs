@@ -9,6 +9,7 @@
 
 pub mod backend;
 pub mod condition;
+pub mod connection;
 mod convert;
 #[cfg(any(test, feature = "fixtures"))]
 pub mod fixture;

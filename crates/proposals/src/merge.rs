@@ -83,8 +83,7 @@ pub fn merge(
     rules.sort_by_cached_key(render::evidence_key);
     let identity = identity(fresh);
     new.extend(capacity.uncovered(&identity));
-    let (mut uncovered, unlisted) =
-        status::merge_uncovered(items, new, &identity, limits.uncovered);
+    let (mut uncovered, unlisted) = status::merge_uncovered(items, new, fresh, limits.uncovered);
     named_address::remove_items(&rules, &mut uncovered);
     let mut suggestions =
         status::merge_suggestions(known.suggestions, render::suggestions(fresh), &rules, &after);
@@ -158,8 +157,7 @@ pub fn merge_uncovered(
     for item in status::remove_allowed(&body, &status.rules, &mut items) {
         status::add_evidence(&mut status.rules, item);
     }
-    let (uncovered, unlisted) =
-        status::merge_uncovered(items, new, &identity(fresh), limits.uncovered);
+    let (uncovered, unlisted) = status::merge_uncovered(items, new, fresh, limits.uncovered);
     status.uncovered = uncovered;
     named_address::remove_items(&status.rules, &mut status.uncovered);
     let truncated: Vec<String> = fresh.truncated.iter().cloned().chain(unlisted).collect();

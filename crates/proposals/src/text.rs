@@ -1,6 +1,5 @@
 //! The parts of proposals and policies as text, the same on the command line and in the review.
 
-use netenf_api::Protocol;
 use netenf_api::{PeerRef, TargetRef};
 
 mod escape;
@@ -10,6 +9,7 @@ mod reason;
 mod transports;
 mod unexpected_denials;
 
+pub use crate::connection::{peer_name as peer, port_name};
 pub use crate::suggestion::{Advice, Command, Namespaces, Place, Subcommand, shell_word};
 pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
@@ -30,31 +30,6 @@ pub fn peer_with_address(peer: &PeerRef) -> String {
     match peer.address.as_ref().filter(|address| !name.contains(*address)) {
         Some(address) => format!("{name}({address})"),
         None => name,
-    }
-}
-
-/// A peer as one word, such as `shop/deployment/web` or `external/10.0.0.7`.
-pub fn peer(peer: &PeerRef) -> String {
-    let kind = peer.kind.as_deref().unwrap_or_default().to_ascii_lowercase();
-    let name =
-        peer.name.as_deref().or(peer.names.first().map(String::as_str)).or(peer.address.as_deref());
-    match (&peer.namespace, name) {
-        (Some(namespace), Some(name)) => format!("{namespace}/{kind}/{name}"),
-        (None, Some(name)) => format!("{kind}/{name}"),
-        (Some(namespace), None) => format!("{namespace}/{kind}"),
-        (None, None) => match &peer.service {
-            Some(service) => format!("{kind}/{service}"),
-            None => kind,
-        },
-    }
-}
-
-/// A port or a range with its protocol, such as `80/TCP`; the protocol alone without a port.
-pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> String {
-    match (first, last) {
-        (Some(first), Some(last)) => format!("{first}-{last}/{protocol}"),
-        (Some(port), None) => format!("{port}/{protocol}"),
-        (None, _) => protocol.to_string(),
     }
 }
 

@@ -5,16 +5,14 @@
 use std::collections::HashSet;
 use std::sync::Arc;
 
-use netenf_analysis::monitor::unacknowledged_violations;
 use netenf_analysis::violation_list::{deciding_policy, deciding_rule};
-use netenf_api::{Mode, Violation, ViolationReason, WorkloadNetworkPolicy};
+use netenf_api::{Mode, Violation, WorkloadNetworkPolicy};
 use netenf_learn::Workload;
+use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::{Subcommand, escaped_line};
-use netenf_workflow::{
-    ConnectionGroup, ConnectionKey, allow_into, group_by_connection, group_drops, workload_of,
-};
+use netenf_workflow::{Connection, ConnectionGroup, Table, allow_into, group_drops, workload_of};
 
 /// A connection that was blocked, and that nobody has decided.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,23 +28,22 @@ pub fn blocked_connections(
     policy: &Arc<WorkloadNetworkPolicy>,
     written: &[Violation],
 ) -> Vec<BlockedConnection> {
-    let blocked = written.iter().filter(|violation| violation.action == Mode::Protect);
-    let blocked = unacknowledged_violations(policy, blocked.cloned().collect());
+    if written.iter().all(|violation| violation.action == Mode::Monitor) {
+        return Vec::new();
+    }
     let object = Resource::Policy(Arc::clone(policy));
     let key = object.key();
-    let keyed = blocked.iter().map(|entry| (ConnectionKey::of_violation(&object, entry), entry));
-    let connections = group_by_connection(keyed).into_iter();
-    let describe = |connection: ConnectionGroup<&Violation>| {
-        let first = connection.members[0];
-        let (purpose, command) = if connection.is_scan() || first.reason != ViolationReason::NoRule
-        {
-            ("to see why, run ", Subcommand::Violations.into())
-        } else {
-            ("if it is needed, run ", Subcommand::Allow.with([&connection.id]))
+    let connections = Table::listed([&object], &Index::default()).dropped(written).into_iter();
+    let describe = |connection: Connection| {
+        let (purpose, command) = match connection.opening().flags() {
+            Some(flags) => {
+                ("if it is needed, run ", Subcommand::Allow.with([connection.id()]).with(flags))
+            }
+            None => ("to see why, run ", Subcommand::Violations.into()),
         };
         let text = format!("the {key} blocks {connection}; {purpose}");
         BlockedConnection {
-            workload: workload_of(&first.source).or_else(|| workload_of(&first.dest)),
+            workload: connection.workload(),
             message: advice![text, command.in_namespace(&key.namespace)].to_string(),
         }
     };

@@ -8,7 +8,7 @@ use netenf_api::{
 use netenf_learn as learn;
 use netenf_learn::proposal::Proposal;
 use netenf_proposals::lifecycle::Resource;
-use netenf_workflow::Learning;
+use netenf_workflow::{Learning, Successes};
 
 use crate::{ManagedObject, Step};
 
@@ -23,6 +23,8 @@ pub struct LearnedInput<'a> {
     pub learning: Learning<'a>,
     /// Violations of the policy since the last write.
     pub violations: Vec<Violation>,
+    /// When dropped connections have last worked.
+    pub successes: &'a Successes,
 }
 
 /// How important a change is.
@@ -54,7 +56,7 @@ pub fn reconcile_learned(input: &LearnedInput<'_>) -> (LearnedChange, Vec<Step>)
         steps.extend(proposal_steps(stored, merged));
     }
     if let Some(stored) = policy.filter(|stored| stored.metadata.deletion_timestamp.is_none()) {
-        let mut merged = learning.policy(stored, input.violations.clone());
+        let mut merged = learning.policy(stored, input.violations.clone(), input.successes);
         change = change.max(policy_change(stored, &merged));
         if merged != *stored {
             set_learned_until(&mut merged.status.get_or_insert_default().learned_until, last);

@@ -41,10 +41,12 @@ pub use blocked::{BlockedConnection, DroppedConnection, blocked_connections, dro
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};
-pub use netenf_workflow::{ConnectionKey, Learning};
+pub use netenf_workflow::{ConnectionKey, Learning, Successes};
 pub use policy::{ExtendedState, NodeVersions, PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
-pub use resolved_violation::{clear_allowed_violations, has_violations};
+pub use resolved_violation::{
+    ViolationState, clear_allowed_violations, has_violations, names_of_successors,
+};
 pub use revert::reconcile_revert;
 pub use scheduling_gate::may_schedule;
 pub use stale::reconcile_api_server;

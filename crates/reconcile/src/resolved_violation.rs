@@ -1,5 +1,6 @@
 //! Clears violations that a policy allows after a change.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -11,17 +12,31 @@ use netenf_learn::{self as learn, PeerType, Workload};
 use netenf_policy::{Endpoint, Layer, Policy, Transport};
 
 use crate::Step;
+use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_objects::index::Index;
 use netenf_proposals::backend::{self, Body, extended};
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::render::{learned_direction, port_protocol};
+use netenf_workflow::{Successes, is_before_its_rule, workload_of};
+
+/// Everything that the decision about a policy's violations needs.
+#[derive(Debug, Clone, Copy)]
+pub struct ViolationState<'a> {
+    /// The policy, as it was read.
+    pub policy: &'a WorkloadNetworkPolicy,
+    /// The policies with the [`names_of_successors`].
+    pub successors: &'a [WorkloadNetworkPolicy],
+    /// When dropped connections have last worked.
+    pub successes: &'a Successes,
+}
 
 /// Removes violations from the status that the policy now allows, acknowledged or not.
 ///
 /// Violations stay if their peer is unknown to the index, if another policy denies them, or if the
-/// enforcer denied them under the same rules.
-pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -> Vec<Step> {
+/// enforcer denied them under the same rules and they have not worked since.
+pub fn clear_allowed_violations(state: ViolationState<'_>, index: &Index) -> Vec<Step> {
+    let ViolationState { policy, successors, successes } = state;
     // The enforcer then still has the rules of an earlier spec.
     let has_conditions = policy.status.as_ref().is_some_and(|status| !status.conditions.is_empty());
     let is_held_back = policy.mode_in_force() == Mode::Protect
@@ -32,10 +47,16 @@ pub fn clear_allowed_violations(policy: &WorkloadNetworkPolicy, index: &Index) -
     }
     let mut cleared = policy.clone();
     let allowed = Allowed::new(policy, index);
+    let is_resolved = |violation: &Violation| {
+        let own = successors.iter().find(|own| own.metadata.name == name_of_own_policy(violation));
+        own.into_iter().chain([policy]).any(|policy| is_before_its_rule(policy, violation))
+            || successes.has_recovered(policy, violation)
+            || allowed.contains(violation)
+    };
     let status = cleared.status.get_or_insert_default();
     let before = status.violations.len();
-    status.violations.retain(|one| !allowed.contains(one));
-    status.acknowledged_violations.retain(|one| !allowed.contains(&one.violation));
+    status.violations.retain(|violation| !is_resolved(violation));
+    status.acknowledged_violations.retain(|entry| !is_resolved(&entry.violation));
     status.active_violation_count = i64::try_from(status.violations.len()).unwrap_or(i64::MAX);
     let count = before - status.violations.len();
     if cleared.status == policy.status {
@@ -55,12 +76,32 @@ pub fn has_violations(policy: &WorkloadNetworkPolicy) -> bool {
     status.is_some_and(|it| !it.violations.is_empty() || !it.acknowledged_violations.is_empty())
 }
 
+/// The policies that `allow` creates for the workloads in the violations of a default-deny.
+pub fn names_of_successors(policy: &WorkloadNetworkPolicy) -> BTreeSet<String> {
+    if policy.spec.target_ref.is_some() {
+        return BTreeSet::new();
+    }
+    policy
+        .status
+        .iter()
+        .flat_map(|status| &status.violations)
+        .filter_map(name_of_own_policy)
+        .collect()
+}
+
+fn name_of_own_policy(violation: &Violation) -> Option<String> {
+    let direction = learned_direction(violation.direction);
+    let (subject, _) = direction.subject_and_peer(&violation.source, &violation.dest);
+    Some(learn::name::policy_name(&workload_of(subject)?, direction))
+}
+
 /// Decides whether a policy allows a violation's traffic.
 struct Allowed<'a> {
     /// As the network plugin evaluates it.
     model: Option<Arc<Policy>>,
     in_force_since: Option<Time>,
     extended: &'a [ExtendedRule],
+    monitored: Option<MonitoredPolicy>,
     index: &'a Index,
 }
 
@@ -75,6 +116,7 @@ impl<'a> Allowed<'a> {
                 .and_then(|body| index.as_evaluated(&body.translate(object).0.into())),
             in_force_since: policy.in_force_since(),
             extended: &policy.spec.extended_rules,
+            monitored: MonitoredPolicy::of(policy),
             index,
         }
     }
@@ -87,6 +129,12 @@ impl<'a> Allowed<'a> {
             return false;
         }
         let peer = violation_peer(violation);
+        // A drop shows that the rule for a hidden address does not have it.
+        let is_answered =
+            |policy: &MonitoredPolicy| policy.has_rule_for_network(peer, violation.protocol, port);
+        if violation.action == Mode::Monitor && self.monitored.as_ref().is_some_and(is_answered) {
+            return true;
+        }
         if extended::allows_peer(
             self.extended,
             peer,
@@ -119,6 +167,9 @@ impl<'a> Allowed<'a> {
         }
         if let (PeerType::Node, Some(name)) = (PeerType::from(&peer.kind), &peer.name) {
             return self.index.endpoint_of_node(name).into_iter().collect();
+        }
+        if PeerType::from(&peer.kind) == PeerType::NodePort {
+            return vec![Endpoint::Unknown];
         }
         let addresses = peer.address.iter().chain(&peer.addresses);
         let endpoints: Result<Vec<Endpoint>, _> =

@@ -132,6 +132,7 @@ fn plan(server: &Server, controller: Controller) -> Vec<Step> {
                 proposal: stored.as_ref(),
                 policy: own.as_ref(),
                 violations: Vec::new(),
+                successes: &crate::Successes::default(),
                 learning: Learning {
                     learned: Some(&fresh(&format!("db:{port}"))),
                     limits: Limits::default(),

@@ -11,7 +11,8 @@ use netenf_proposals::lifecycle::{
 };
 use netenf_proposals::text::pluralize;
 use netenf_workflow::{
-    self as workflow, AllowBy, ConnectionKey, ConnectionRef, Plan, PromoteRequest, StoreView,
+    self as workflow, AcknowledgeRequest, AllowBy, AllowRequest, ConnectionKey, ConnectionRef,
+    Plan, PromoteRequest, StoreView,
 };
 
 use crate::decision::parse_networks;
@@ -173,11 +174,16 @@ impl Command {
                     Scope::Addresses => AllowBy::Addresses,
                     Scope::Networks(networks) => AllowBy::Networks(networks),
                 };
-                workflow::allow_connections(store, &read_traffic()?, &connections, by)
+                let request = AllowRequest { connections: &connections, by, namespace: None };
+                workflow::allow(store, Some(&read_traffic()?), request)
             }
             Verb::Acknowledge => {
-                let reason = Some(&*self.reason);
-                workflow::block_connections(store, &read_traffic()?, &connections, reason)
+                let request = AcknowledgeRequest {
+                    connections: Some(&connections),
+                    reason: Some(&self.reason),
+                    ..AcknowledgeRequest::default()
+                };
+                Ok(workflow::acknowledge(store, Some(&read_traffic()?), &request)?)
             }
         }
     }

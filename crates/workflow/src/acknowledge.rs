@@ -1,179 +1,254 @@
-//! Acknowledges violations, and removes acknowledgements.
+//! Keeps connections blocked: at both ends, or at the one that a violation names.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
+use std::slice;
 
-use netenf_analysis::suggestion::similar_names;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list::{ListedViolation, ViolationFilter, stored_violations};
-use netenf_api::WorkloadNetworkPolicy;
-use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{self, Acknowledgement, ResourceKey, Stored, Verb, is_id_match};
+use netenf_learn::wording::list_some;
+use netenf_learn::{BLOCKED_NOTE, Note};
+use netenf_objects::Index;
+use netenf_policy::Selector;
+use netenf_proposals::connection::{End, join_outside_clients};
+use netenf_proposals::lifecycle::{self, Acknowledgement, Refusal, Resource, Verb};
 use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, label_selector};
 
-use crate::identifier;
+use crate::changes::{Changed, Changes};
 use crate::message::{Level, RequestError, UserMessage};
 use crate::plan::{ObjectResult, Plan};
+use crate::selection::{ConnectionRef, Selection};
 use crate::store_view::StoreView;
+use crate::table::{Entry, Listing, Row, Table};
+use crate::unlisted;
 
-/// Which violations to acknowledge, and why.
-#[derive(Debug)]
+mod violation;
+
+/// What to keep blocked, and why.
+#[derive(Debug, Default)]
 pub struct AcknowledgeRequest<'a> {
+    /// The connections. `None` chooses all violations that need a change.
+    pub connections: Option<&'a [ConnectionRef]>,
     /// The violations to choose from.
     pub filter: ViolationFilter<'a>,
-    /// Their IDs, or unique prefixes. `None` chooses all that need a change.
-    pub ids: Option<&'a [String]>,
-    /// The reason; `None` removes the acknowledgements.
+    /// The labels of their policies.
+    pub selector: Option<&'a Selector>,
+    /// The reason; `None` removes the decisions.
     pub reason: Option<&'a str>,
 }
 
-/// Changes the violations of the `selected` policies. An error for one does not prevent the change
-/// of the others.
+/// The changes of one command so far.
+struct Deciding<'a, S> {
+    store: &'a S,
+    reason: Option<&'a str>,
+    changes: Changes,
+}
+
+/// Stores or removes the decisions. A violation that is refused does not prevent the other changes.
+///
+/// The IDs of connections need `traffic`.
 pub fn acknowledge(
     store: &impl StoreView,
-    selected: &[&Stored],
+    traffic: Option<&RecordedTraffic>,
     request: &AcknowledgeRequest<'_>,
-) -> Plan {
-    let mut entries = stored_violations(selected);
-    entries.retain(|entry| request.filter.matches(entry));
-    let (mut plan, mut errors) = (Plan::default(), Vec::new());
-    let mut by_policy: BTreeMap<ResourceKey, Vec<&ListedViolation<'_>>> = BTreeMap::new();
-    for entry in choose(store, &entries, request, &mut errors) {
-        by_policy.entry(entry.policy.object.key()).or_default().push(entry);
+) -> Result<Plan, RequestError> {
+    let mut deciding = Deciding { store, reason: request.reason, changes: Changes::default() };
+    if let Some(traffic) = traffic {
+        let selection = Selection::new(store, &traffic.index, Some(traffic));
+        let mut decided = BTreeSet::new();
+        for connection in request
+            .connections
+            .into_iter()
+            .flatten()
+            .filter(|connection| connection.id_of_entry().is_none())
+        {
+            let (id, mut rows) = selection.find(connection)?;
+            rows.retain(|row| decided.insert(row.key()));
+            unlisted::retain_denying(store, traffic, &mut rows);
+            deciding.decide_rows(&id, &rows, &selection.table)?;
+        }
     }
-    if by_policy.is_empty() && request.ids.is_none() {
-        let text = advice![
+
+    let policies = store.objects().iter().filter(|stored| {
+        request
+            .selector
+            .is_none_or(|selector| selector.matches(&label_selector::labels(&stored.object)))
+    });
+    let mut violations = stored_violations(&Vec::from_iter(policies));
+    violations.retain(|violation| request.filter.matches(violation));
+    let mut errors = Vec::new();
+    for violation in violation::choose(store, &violations, request, &mut errors) {
+        errors.extend(deciding.decide_violation(violation).err());
+    }
+
+    let mut plan = deciding.into_plan();
+    if plan.operations.is_empty() && request.connections.is_none() {
+        let all = Subcommand::Violations.with(["--acknowledged"]);
+        plan.warnings.push(Level::Info.message(advice![
             "nothing to change; ",
-            Subcommand::Violations.with(["--acknowledged"]),
+            all,
             " lists all violations"
-        ];
-        plan.warnings.push(Level::Info.message(text));
-    }
-    for entries in by_policy.values() {
-        change_policy(store, entries, request.reason, &mut plan, &mut errors);
-    }
-    let ids: Vec<&str> =
-        plan.results.iter().filter_map(|result| result.violation.as_deref()).collect();
-    if !ids.is_empty() && request.reason.is_some() && !store.is_dry_run() {
-        let text = advice!["undo with ", Subcommand::Ack.with(ids).with(["--undo"])];
-        plan.follow_ups.push(Level::Info.message(text));
+        ]));
+    } else if plan.operations.is_empty() && traffic.is_some() {
+        plan.follow_ups.push(Level::Info.message("nothing to change"));
     }
     plan.follow_ups.extend(errors.into_iter().map(UserMessage::from));
-    plan
+    Ok(plan)
 }
 
-/// The requested violations, without duplicates.
-fn choose<'e, 'a>(
+/// `object` with the decision that `entry` stays blocked for this `reason`, or without it.
+pub(crate) fn with_decision(
     store: &impl StoreView,
-    entries: &'e [ListedViolation<'a>],
-    request: &AcknowledgeRequest<'_>,
-    errors: &mut Vec<RequestError>,
-) -> Vec<&'e ListedViolation<'a>> {
-    let Some(ids) = request.ids else {
-        let is_undo = request.reason.is_none();
-        return entries.iter().filter(|entry| entry.acknowledged.is_some() == is_undo).collect();
-    };
-    let mut chosen: Vec<&ListedViolation<'a>> = Vec::new();
-    for id in ids {
-        match find(store, entries, identifier::parse(id), request.filter.within) {
-            Ok(entry) if chosen.iter().any(|other| std::ptr::eq(*other, entry)) => {}
-            Ok(entry) => chosen.push(entry),
-            Err(error) => errors.push(error),
-        }
-    }
-    chosen
-}
-
-/// Finds the violation with this ID, which may be a unique prefix.
-fn find<'e, 'a>(
-    store: &impl StoreView,
-    entries: &'e [ListedViolation<'a>],
-    id: &str,
-    namespace: Option<&str>,
-) -> Result<&'e ListedViolation<'a>, RequestError> {
-    let mut found: Vec<&ListedViolation<'a>> =
-        entries.iter().filter(|entry| is_id_match(&entry.violation.id, id)).collect();
-    // Policies of other namespaces have violations by workloads of this one, with the same IDs.
-    let is_in_namespace =
-        |entry: &&ListedViolation<'a>| namespace == Some(&entry.policy.object.key().namespace);
-    if found.iter().any(is_in_namespace) {
-        found.retain(is_in_namespace);
-    }
-    match found.as_slice() {
-        [entry] => Ok(entry),
-        [] => Err(identifier::explain_missing(store, id).unwrap_or_else(|| not_found(entries, id))),
-        several => {
-            let name = |entry: &&ListedViolation<'_>| {
-                let ResourceKey { namespace, name, .. } = entry.policy.object.key();
-                format!("{} of {namespace}/{name}", entry.violation.id)
-            };
-            let names: Vec<String> = several.iter().map(name).collect();
-            Err(identifier::ambiguous(id, &format!("it matches {}", names.join(" and "))))
-        }
-    }
-}
-
-fn not_found(entries: &[ListedViolation<'_>], id: &str) -> RequestError {
-    let similar = similar_names(id, entries.iter().map(|entry| entry.violation.id.as_str()));
-    let hint = match similar.as_slice() {
-        [] => advice![Subcommand::Violations.with(["--acknowledged"]), " lists the ids"],
-        similar => format!("did you mean {}?", similar.join(" or ")).into(),
-    };
-    RequestError::new(format!("no violation has the id {id:?}"), hint)
-}
-
-/// Changes the policy that contains `entries`.
-fn change_policy(
-    store: &impl StoreView,
-    entries: &[&ListedViolation<'_>],
+    object: &Resource,
+    entry: &Entry,
     reason: Option<&str>,
-    plan: &mut Plan,
-    errors: &mut Vec<RequestError>,
-) {
-    let Some(stored) = entries.first().map(|entry| entry.policy) else { return };
-    let Some(mut policy) = stored.object.as_policy().cloned() else { return };
-    let text = if reason.is_some() { "acknowledged" } else { "no longer acknowledged" };
-    let mut ids = Vec::new();
-    for entry in entries {
-        match change_violation(store, &policy, entry, reason) {
-            Ok(changed) => {
-                policy = changed;
-                ids.push(entry.violation.id.as_str());
-                let violation = Some(entry.violation.id.clone());
-                plan.results.push(ObjectResult {
-                    object: stored.object.key(),
-                    violation,
-                    text: text.to_owned(),
-                });
+) -> Result<Resource, Refusal> {
+    let id = &entry.item.id;
+    if let (Listing::Violation, Some(policy)) = (entry.listing, object.as_policy()) {
+        let (author, time) = (store.author(), store.now());
+        let changed = match reason {
+            Some(reason) => {
+                let acknowledgement =
+                    Acknowledgement { reason, author: author.as_deref(), time: &time };
+                lifecycle::acknowledge(policy, id, &acknowledgement)
             }
-            Err(error) => errors.push(error),
-        }
-    }
-    if !ids.is_empty() {
-        let summary = match reason {
-            Some(reason) => format!("{text} {}: {}", ids.join(", "), reason.replace('\n', " ")),
-            None => format!("{text}: {}", ids.join(", ")),
+            None => lifecycle::unacknowledge(policy, id),
         };
-        plan.replace(store, stored, policy.into(), Verb::Acknowledge, summary);
+        return Ok(changed?.into());
+    }
+    let mut object = object.clone();
+    if entry.listing == Listing::Missing {
+        object.uncovered_mut().push(entry.item.clone());
+    }
+    let Some(item) = object.uncovered_mut().iter_mut().find(|item| item.id == *id) else {
+        return Ok(object);
+    };
+    item.accepted = false;
+    item.notes.retain(|note| {
+        !Note::all(slice::from_ref(note)).any(|note| matches!(note, Note::Blocked(_)))
+    });
+    let Some(reason) = reason else { return Ok(object) };
+    item.notes.push(format!("{BLOCKED_NOTE}: {reason}"));
+    lifecycle::accept_uncovered(&object, lifecycle::Selection::Ids(slice::from_ref(id)))
+}
+
+impl<S: StoreView> Deciding<'_, S> {
+    /// Decides the `rows` of the connection `id`, and the clients that are joined with `world`.
+    fn decide_rows(&mut self, id: &str, rows: &[Row], table: &Table) -> Result<(), RequestError> {
+        let mut is_denied = rows.is_empty();
+        for row in rows {
+            for entry in &row.entries {
+                self.decide(id, entry)?;
+            }
+            let joined = joined_clients(row, table, self.reason);
+            for client in &joined {
+                for entry in &client.entries {
+                    // The decision about `world` stands for them, so they take no room in the lists.
+                    let is_replaced = self.reason.is_some()
+                        && matches!(client.key().client, End::Outside(_))
+                        && row.entries.iter().any(|own| {
+                            own.object == entry.object && own.listing != Listing::Violation
+                        });
+                    if is_replaced && self.store.may_change(&entry.object.namespace) {
+                        let changed = self.changes.get_mut(self.store, &entry.object)?;
+                        changed.after.remove_entry(&entry.item.id);
+                        changed.add_connection(id);
+                    } else {
+                        self.decide(id, entry)?;
+                    }
+                }
+            }
+            is_denied |= !row.entries.is_empty() || !joined.is_empty();
+        }
+        if is_denied {
+            return Ok(());
+        }
+        let (client, server) = rows[0].names();
+        let message = format!("no proposal or policy blocks {client} -> {server}");
+        Err(RequestError::new(message, advice!["remove its rules in ", Subcommand::Review]))
+    }
+
+    fn decide(&mut self, id: &str, entry: &Entry) -> Result<(), RequestError> {
+        if entry.item.accepted != self.reason.is_some()
+            && self.store.may_change(&entry.object.namespace)
+        {
+            let changed = self.changes.get_mut(self.store, &entry.object)?;
+            changed.after = with_decision(self.store, &changed.after, entry, self.reason)?;
+            changed.add_connection(id);
+        }
+        Ok(())
+    }
+
+    fn decide_violation(&mut self, listed: &ListedViolation<'_>) -> Result<(), RequestError> {
+        let entry =
+            Entry::of_violation(&listed.policy.object, &listed.violation, &Index::default());
+        if self.reason.is_none() && listed.acknowledged.is_none() {
+            let hint =
+                advice![Subcommand::Violations.with(["--acknowledged"]), " lists those that are"];
+            return Err(RequestError::new(format!("{} is not acknowledged", entry.item.id), hint));
+        }
+        let changed = self.changes.get_mut(self.store, &entry.object)?;
+        changed.after = with_decision(self.store, &changed.after, &entry, self.reason)?;
+        changed.entries.push(entry.item.id);
+        Ok(())
+    }
+
+    fn into_plan(self) -> Plan {
+        let Self { store, reason, changes } = self;
+        let (negation, colon) = if reason.is_some() { ("", "") } else { ("no longer ", ":") };
+        let mut plan = Plan::default();
+        for Changed { after, connections, entries, .. } in changes.into_ordered() {
+            let mut summary = Vec::new();
+            if !connections.is_empty() {
+                let text = format!("{negation}keeps {} blocked", list_some(connections, 5));
+                plan.add_result(after.key(), &text);
+                summary.push(text);
+            }
+            if !entries.is_empty() {
+                summary.push(format!("{negation}acknowledged{colon} {}", entries.join(", ")));
+            }
+            plan.results.extend(entries.into_iter().map(|id| ObjectResult {
+                object: after.key(),
+                violation: Some(id),
+                text: format!("{negation}acknowledged"),
+            }));
+            if !summary.is_empty() {
+                let reason = reason.map(|reason| format!(": {}", reason.replace('\n', " ")));
+                plan.write(
+                    store,
+                    after,
+                    Verb::Acknowledge,
+                    summary.join(", ") + &reason.unwrap_or_default(),
+                );
+            }
+        }
+        let ids: Vec<_> =
+            plan.results.iter().filter_map(|result| result.violation.as_deref()).collect();
+        if !ids.is_empty() && reason.is_some() && !store.is_dry_run() {
+            let text = advice!["undo with ", Subcommand::Ack.with(ids).with(["--undo"])];
+            plan.follow_ups.push(Level::Info.message(text));
+        }
+        plan
     }
 }
 
-fn change_violation(
-    store: &impl StoreView,
-    policy: &WorkloadNetworkPolicy,
-    entry: &ListedViolation<'_>,
-    reason: Option<&str>,
-) -> Result<WorkloadNetworkPolicy, RequestError> {
-    let id = &entry.violation.id;
-    match (reason, entry.acknowledged) {
-        (Some(reason), _) => {
-            let (author, time) = (store.author(), store.now());
-            let acknowledgement =
-                Acknowledgement { reason, author: author.as_deref(), time: &time };
-            Ok(lifecycle::acknowledge(policy, id, &acknowledgement)?)
-        }
-        (None, Some(_)) => Ok(lifecycle::unacknowledge(policy, id)?),
-        (None, None) => Err(RequestError::new(
-            format!("{id} is not acknowledged"),
-            advice![Subcommand::Violations.with(["--acknowledged"]), " lists those that are"],
-        )),
+/// The rows that a list shows as one with `row`, if that is of `world`. Without a `reason` these are
+/// the decided ones.
+fn joined_clients<'a>(row: &Row, table: &'a Table, reason: Option<&str>) -> Vec<&'a Row> {
+    let world = row.key();
+    if world.client != End::World {
+        return Vec::new();
     }
+    let of_port = table
+        .rows()
+        .iter()
+        .filter(|(key, _)| (key.port, &key.server) == (world.port, &world.server));
+    let listed = of_port.filter(|(key, other)| {
+        !other.entries.is_empty()
+            && other.may_be_joined()
+            && table.kept_blocked.contains(key) == reason.is_none()
+    });
+    let mut joined = join_outside_clients(listed.map(|(key, other)| (key.clone(), other)));
+    joined.retain(|(key, other)| *key == world && other.key() != world);
+    joined.into_iter().map(|(_, other)| other).collect()
 }

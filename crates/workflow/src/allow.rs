@@ -1,353 +1,270 @@
-//! Adds rules for uncovered items, violations and suggested port ranges.
+//! Allows connections: at both ends, or at the one that the ID of a violation or an item names.
 
-use ipnet::IpNet;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_analysis::recorded_traffic;
-use netenf_api::{Direction, PeerRef, Provenance};
-use netenf_learn::PeerKind;
-use netenf_learn::PeerType;
+use std::collections::BTreeSet;
+
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_learn::wording::list_some;
 use netenf_objects::Index;
-use netenf_policy::ExtendedSupport;
-use netenf_proposals::lifecycle::peer::violation_peer;
-use netenf_proposals::lifecycle::{
-    self, AllowScope, Refusal, Resource, ServerBehindPort, Stored, Verb, is_id_match,
-};
-use netenf_proposals::text::{
-    NextStep, Subcommand, describe_unexpected_denials, unexpected_denial_hint,
-};
-use netenf_proposals::{advice, render};
+use netenf_proposals::advice;
+use netenf_proposals::connection::{KeptBlocked, Opening};
+use netenf_proposals::lifecycle::{Resource, Verb, is_id_match};
+use netenf_proposals::text::{Command, Subcommand, port_name};
 
+use crate::changes::{Changed, Changes};
 use crate::decide::record_cleared_entries;
 use crate::default_deny::is_default_deny;
-use crate::hops;
-use crate::identifier;
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
+use crate::selection::{ConnectionRef, Selection};
 use crate::store_view::StoreView;
+use crate::table::{ADVICE_FOR_SCAN, Entry, Listing, Row, workload_of};
+use crate::{identifier, unlisted};
 
-mod other_end;
+mod new_workload;
+mod rule;
 
-pub(crate) use other_end::is_for;
+pub use rule::AllowBy;
+pub(crate) use rule::RuleWriter;
 
-/// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
-const NOT_EXTERNAL: [&str; 9] = [
-    "10.0.0.0/8",
-    "100.64.0.0/10",
-    "169.254.0.0/16",
-    "172.16.0.0/12",
-    "192.168.0.0/16",
-    "fc00::/7",
-    "fe80::/10",
-    "127.0.0.0/8",
-    "::1/128",
-];
-
-/// How a new rule names its peer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum AllowBy<'a> {
-    /// An external peer by its addresses, pods by their labels or their mesh identity, and what
-    /// neither matches by an extended rule.
-    Narrowest,
-    /// By each address that was seen.
-    Addresses,
-    /// By its pods, or its mesh identity.
-    Peer,
-    /// By the domain names under which it was reached.
-    Name,
-    /// By networks that contain the addresses that were seen.
-    Networks(&'a [IpNet]),
-    /// By all external addresses outside these networks; for Istio, by every caller.
-    Any(&'a [IpNet]),
+/// What to allow, and how.
+#[derive(Debug, Clone, Copy)]
+pub struct AllowRequest<'a> {
+    /// The connections.
+    pub connections: &'a [ConnectionRef],
+    /// How the rules name their peers.
+    pub by: AllowBy<'a>,
+    /// The only namespace in which IDs of one end are searched.
+    pub namespace: Option<&'a str>,
 }
 
-/// Adds a rule for each ID, which is searched in `namespace` or in all. Fails if one is refused.
+/// The changes of one command so far.
+struct Allowing<'a, S> {
+    writer: RuleWriter<'a, S>,
+    changes: Changes,
+    plan: Plan,
+}
+
+/// Adds the rules that each connection needs, also on its hops. Fails if one is refused.
+///
+/// IDs of one end need no `traffic`.
 pub fn allow<S: StoreView>(
     store: &S,
-    ids: &[String],
-    namespace: Option<&str>,
-    by: AllowBy<'_>,
+    traffic: Option<&RecordedTraffic>,
+    request: AllowRequest<'_>,
 ) -> Result<Plan, S::Error> {
-    let mut plan = Plan::default();
-    let mut changed: Vec<(&Stored, Resource, Vec<String>)> = Vec::new();
-    // What the rules for earlier IDs also cover.
-    let mut covered: Vec<String> = Vec::new();
-    for id in ids.iter().map(|id| identifier::parse(id)) {
-        let stored = find_object(store, id, namespace)?;
-        if is_default_deny(&stored.object) {
-            let message =
-                format!("a rule in the {} would be for all future workloads", stored.object.key());
-            let hint = advice!["give its workload policies with ", Subcommand::Allow.with([id])];
-            return Err(RequestError::new(message, hint).into());
-        }
-        let position = changed.iter().position(|(other, ..)| std::ptr::eq(*other, stored));
-        let position = position.unwrap_or_else(|| {
-            changed.push((stored, stored.object.clone(), Vec::new()));
-            changed.len() - 1
-        });
-        let (_, object, ids) = &mut changed[position];
-        if !identifier::is_listed(object, id)
-            && let Some(known) = covered.iter().find(|known| is_id_match(known, id))
-        {
-            plan.add_result(object.key(), format!("allows {known}"));
-            continue;
-        }
-        let allowed = allow_entry(store, || store.cluster_objects(), object, id, by, &mut plan)?;
-        if !allowed.cleared.is_empty() {
-            let text = format!("{} also covers {}", allowed.id, allowed.cleared.join(", "));
-            plan.warnings.push(Level::Info.message(text));
-        }
-        plan.add_result(object.key(), format!("allows {}", allowed.id));
-        covered.push(allowed.id.clone());
-        covered.extend(allowed.cleared);
-        ids.push(allowed.id);
-        *object = allowed.object;
-    }
-    let objects = changed
-        .iter()
-        .map(|(_, object, _)| object)
-        .chain(store.objects().iter().map(|stored| &stored.object));
-    for (stored, _, ids) in &changed {
-        for id in ids {
-            let step = other_end::next_step(&stored.object, id, objects.clone());
-            plan.warnings
-                .extend(step.map(|text| Level::Warning.message(advice![format!("{id}: "), text])));
-        }
-    }
-    for (stored, object, ids) in changed {
-        plan.warnings.extend(check_enforceable(store, &stored.object, &object)?);
-        record_cleared_entries(store, &stored.object, &object, &mut plan)?;
-        plan.replace(store, stored, object, Verb::Allow, format!("allowed {}", ids.join(", ")));
-    }
-    Ok(plan)
-}
-
-/// Adds the rules for one entry of `object` and for its hops, and the warnings about them.
-pub(crate) fn allow_entry<'a, S: StoreView>(
-    store: &S,
-    read_index: impl FnOnce() -> Result<Option<&'a Index>, S::Error>,
-    object: &Resource,
-    id: &str,
-    by: AllowBy<'_>,
-    plan: &mut Plan,
-) -> Result<lifecycle::Allowed, S::Error> {
-    let mut allowed = lifecycle::allow(object, id, &scope(store, object, id, by)?)
-        .map_err(|refusal| with_next_step(refusal, object, id, by))?;
-    if let Some(lines) = hops::complete(read_index, object, &mut allowed.object)? {
-        // These guess what the routes show.
-        allowed.warnings.retain(|warning| {
-            !matches!(warning, lifecycle::Warning::Tunnel | lifecycle::Warning::LinkerdProxy)
-        });
-        plan.warnings
-            .extend(lines.iter().map(|line| Level::Info.message(format!("{} {line}", allowed.id))));
-    }
-    let chosen = object.violations().iter().filter(|violation| violation.id == allowed.id);
-    if let Some(denial) = describe_unexpected_denials(chosen)
-        && object.has_same_spec(&allowed.object)
-    {
-        let message = format!("the same rule again would not help, because {denial}");
-        return Err(RequestError::new(message, unexpected_denial_hint()).into());
-    }
-    for warning in &allowed.warnings {
-        if *warning == lifecycle::Warning::Node && is_matched_by_address(store, object, id)? {
-            continue;
-        }
-        plan.warnings.push(Level::Warning.message(format!("{}: {warning}", allowed.id)));
-    }
-    Ok(allowed)
-}
-
-/// Refuses new extended rules for a policy in protect mode that its enforcer would not enforce: no
-/// preflight follows, and the traffic would stay denied. For other objects it returns a warning.
-pub(crate) fn check_enforceable<S: StoreView>(
-    store: &S,
-    before: &Resource,
-    after: &Resource,
-) -> Result<Option<crate::UserMessage>, S::Error> {
-    if before.extended_rules() == after.extended_rules() {
-        return Ok(None);
-    }
-    let Some(support) = store.extended_support()? else { return Ok(None) };
-    let targets =
-        netenf_proposals::native_policy::unenforceable_targets(after.extended_rules(), support);
-    let Some(target) = targets.first() else { return Ok(None) };
-    if after.mode() != Some(netenf_api::Mode::Protect) {
-        return Ok(Some(Level::Warning.message(format!("the cluster's enforcer cannot enforce a rule for {target}; allow it with --addresses or --cidr instead"))));
-    }
-    let message = format!(
-        "{} protects, and the cluster's enforcer cannot enforce a rule for {target}",
-        after.key()
-    );
-    Err(RequestError::new(message, "allow it with --addresses or --cidr").into())
-}
-
-/// The error for an uncovered item has its next step as the hint, unless that is what was tried.
-fn with_next_step(refusal: Refusal, object: &Resource, id: &str, by: AllowBy<'_>) -> RequestError {
-    let mut items = object.uncovered().iter().filter(|item| is_id_match(&item.id, id));
-    let (Some(item), None) = (items.next(), items.next()) else { return refusal.into() };
-    let step = NextStep::of(object, item);
-    let is_other = by == AllowBy::Narrowest && step.command != Subcommand::Allow.with([&item.id]);
-    if is_other { RequestError::new(refusal.to_string(), step) } else { refusal.into() }
-}
-
-/// Finds the object that contains this ID, which may be a unique prefix.
-fn find_object<'a>(
-    store: &'a impl StoreView,
-    id: &str,
-    namespace: Option<&str>,
-) -> Result<&'a Stored, RequestError> {
-    let is_wanted = |stored: &&Stored| {
-        namespace.is_none_or(|namespace| stored.object.key().namespace == namespace)
-            && identifier::is_listed(&stored.object, id)
+    let no_objects = Index::default();
+    let index = match traffic {
+        Some(traffic) => &traffic.index,
+        None => store.cluster_objects()?.unwrap_or(&no_objects),
     };
-    let found: Vec<&Stored> = store.objects().iter().filter(is_wanted).collect();
-    match found.as_slice() {
-        [stored] => Ok(stored),
-        [] => Err(identifier::explain_missing(store, id).unwrap_or_else(|| {
-            RequestError::new(
-                format!("no uncovered connection or violation has the id {id:?}"),
-                advice![Subcommand::Diff, " and ", Subcommand::Violations, " show the ids"],
-            )
-        })),
-        several => {
-            let names: Vec<String> =
-                several.iter().map(|stored| stored.object.key().to_string()).collect();
-            Err(identifier::ambiguous(id, &format!("{} have it", names.join(" and "))))
-        }
-    }
-}
-
-/// How wide the rule for an ID is.
-fn scope<S: StoreView>(
-    store: &S,
-    object: &Resource,
-    id: &str,
-    by: AllowBy<'_>,
-) -> Result<AllowScope, S::Error> {
-    Ok(match (by, AllowScope::narrowest(object, id)) {
-        (AllowBy::Networks(networks), _) => AllowScope::Networks(networks.to_vec()),
-        (AllowBy::Any(except), _) if object.capabilities().peers == PeerKind::Identity => {
-            AllowScope::Any { except: except.to_vec() }
-        }
-        (AllowBy::Any(except), _) => {
-            let not_external = NOT_EXTERNAL.iter().filter_map(|range| range.parse().ok());
-            AllowScope::Any { except: not_external.chain(except.iter().copied()).collect() }
-        }
-        (_, AllowScope::Range) => AllowScope::Range,
-        (AllowBy::Name, _) | (AllowBy::Narrowest, AllowScope::Name) => AllowScope::Name,
-        (AllowBy::Narrowest | AllowBy::Peer, AllowScope::Entity { .. }) => {
-            let remote =
-                peer(object, id).filter(|peer| PeerType::from(&peer.kind) == PeerType::Remote);
-            AllowScope::Entity {
-                selector: remote.map_or(Ok(None), |peer| peer_selector(store, peer))?,
-            }
-        }
-        (AllowBy::Narrowest, AllowScope::Addresses)
-            if is_unmatched_violation(store, object, id)? =>
-        {
-            AllowScope::Entity { selector: None }
-        }
-        (AllowBy::Narrowest | AllowBy::Peer, AllowScope::NodePort(_)) => {
-            if object.direction() == Some(Direction::Egress)
-                && let Some(node_port) = peer(object, id)
+    let selection = Selection::new(store, index, traffic);
+    let writer = RuleWriter { store, index, by: request.by };
+    let mut allowing = Allowing { writer, changes: Changes::default(), plan: Plan::default() };
+    let mut opened = BTreeSet::new();
+    let mut half_open = Vec::new();
+    for connection in request.connections {
+        let row = if let Some(id) = connection.id_of_entry() {
+            let object = &identifier::find_object(store, id, request.namespace)?.object;
+            match selection.row_of_entry(&object.key(), id).map(|row| selection.with_both_ends(row))
             {
-                AllowScope::NodePort(servers_behind(store, node_port)?)
-            } else {
-                AllowScope::NodePort(Vec::new())
+                // A rule in a default-deny would be for all future workloads.
+                Some(row) if is_default_deny(object) => row,
+                row => {
+                    let id = allowing.open_one_end(object, id)?;
+                    half_open.extend(row.map(|row| (id, object.direction(), row)));
+                    continue;
+                }
+            }
+        } else {
+            only_row(selection.find(connection)?.1)?
+        };
+        if opened.insert(row.key()) {
+            allowing.open_both_ends(row)?;
+        }
+    }
+    for (id, direction, mut row) in half_open {
+        row.entries.retain(|entry| {
+            store.find(&entry.object).is_some_and(|other| other.object.direction() != direction)
+        });
+        allowing.warn_of_other_end(&id, &row);
+    }
+    allowing.into_plan()
+}
+
+/// The command that allows a connection by the names of its ends.
+pub fn allow_between(client: &str, server: &str, port: &str) -> Command {
+    Subcommand::Allow.with(["--from", client, "--to", &format!("{server}:{port}")])
+}
+
+impl<S: StoreView> Allowing<'_, S> {
+    fn open_both_ends(&mut self, mut row: Row) -> Result<(), S::Error> {
+        let RuleWriter { store, index, by } = self.writer;
+        new_workload::move_entries(store, index, &mut row, &mut self.changes, &mut self.plan)?;
+        if matches!(by, AllowBy::Networks(_) | AllowBy::Any(_)) {
+            row.remove_guessed_peers();
+        }
+        let id = row.key().id();
+        let opened: Vec<_> =
+            row.entries.iter().filter(|entry| store.may_change(&entry.object.namespace)).collect();
+        for entry in &opened {
+            require_choice(&row, entry, by)?;
+            let changed = self.changes.get_mut(store, &entry.object)?;
+            changed.add_connection(&id);
+            self.writer.open(&mut changed.after, entry, &id, &mut self.plan)?;
+            if by == AllowBy::Narrowest {
+                unlisted::require_allowed(store, index, &changed.after, &row)?;
             }
         }
-        (AllowBy::Addresses, _) | (AllowBy::Narrowest, AllowScope::Addresses) => {
-            AllowScope::Addresses
-        }
-        (AllowBy::Peer | AllowBy::Narrowest, _) => {
-            let selector = peer(object, id).map_or(Ok(None), |peer| peer_selector(store, peer))?;
-            AllowScope::Peer { selector }
-        }
-    })
-}
-
-/// Whether the enforcer is known to match the node or API server of this ID by its address.
-fn is_matched_by_address<S: StoreView>(
-    store: &S,
-    object: &Resource,
-    id: &str,
-) -> Result<bool, S::Error> {
-    let item = object.uncovered().iter().find(|item| is_id_match(&item.id, id));
-    Ok(match store.extended_support()? {
-        // Learning offers an entity wherever the address does not match.
-        Some(ExtendedSupport::Cilium) => item.is_some_and(|item| item.extended_peer.is_none()),
-        Some(
-            ExtendedSupport::NodeAgent
-            | ExtendedSupport::Unsupported
-            | ExtendedSupport::Gke
-            | ExtendedSupport::Eks,
-        ) => store.matches_nodes()?,
-        None => false,
-    })
-}
-
-/// Whether the ID is that of a violation with a node or the API server, and only an entity matches
-/// these. Uncovered items say that themselves.
-fn is_unmatched_violation<S: StoreView>(
-    store: &S,
-    object: &Resource,
-    id: &str,
-) -> Result<bool, S::Error> {
-    let kind = peer(object, id).map(|peer| PeerType::from(&peer.kind));
-    let is_item = object.uncovered().iter().any(|item| is_id_match(&item.id, id));
-    Ok(!is_item
-        && matches!(kind, Some(PeerType::Node | PeerType::ApiServer))
-        && store.needs_entities()?)
-}
-
-/// The pods and ports to which the node ports of a Service were seen to forward.
-fn servers_behind<S: StoreView>(
-    store: &S,
-    node_port: &PeerRef,
-) -> Result<Vec<ServerBehindPort>, S::Error> {
-    let mut servers: Vec<ServerBehindPort> = Vec::new();
-    for edge in store.edges()?.iter().filter(|edge| render::peer(&edge.source.peer) == *node_port) {
-        let (peer, port) = (render::peer(&edge.destination.peer), edge.port);
-        servers.extend(peer_selector(store, &peer)?.map(|selector| ServerBehindPort {
-            peer,
-            selector,
-            port,
-        }));
+        self.plan.warnings.extend(ask_owner(store, &row));
+        self.plan.follow_ups.push(Level::Info.message(describe(&row, &opened, by)));
+        Ok(())
     }
-    Ok(servers)
+
+    /// Allows the entry `id` of a stored object, and returns its full ID.
+    fn open_one_end(&mut self, stored: &Resource, id: &str) -> Result<String, S::Error> {
+        let changed = self.changes.get_mut(self.writer.store, &stored.key())?;
+        let full_id = identifier::listed(stored).find(|known| is_id_match(known, id)).unwrap_or(id);
+        // Otherwise the rule for an earlier ID covers it.
+        if identifier::is_listed(&changed.after, id) {
+            let allowed = self.writer.add(&changed.after, id, full_id, &mut self.plan)?;
+            if !allowed.cleared.is_empty() {
+                let text = format!("{full_id} also covers {}", allowed.cleared.join(", "));
+                self.plan.warnings.push(Level::Info.message(text));
+            }
+            changed.after = allowed.object;
+            changed.entries.push(allowed.id);
+        }
+        self.plan.add_result(stored.key(), format!("allows {full_id}"));
+        Ok(full_id.to_owned())
+    }
+
+    /// Says what is left to do if an entry of `row` still denies it.
+    fn warn_of_other_end(&mut self, id: &str, row: &Row) {
+        let RuleWriter { store, index, .. } = self.writer;
+        let denies = |entry: &&Entry| {
+            self.changes.get(store, &entry.object).is_some_and(|other| match entry.listing {
+                // A proposal learns it with the next connection.
+                Listing::Missing => {
+                    other.as_policy().is_some()
+                        && unlisted::denies(store, index, other, row) == Some(true)
+                }
+                Listing::Uncovered | Listing::Violation => {
+                    identifier::is_listed(other, &entry.item.id)
+                }
+            })
+        };
+        let Some(Entry { object, listing, .. }) = row.entries.iter().find(denies) else { return };
+        let (client, server) = row.names();
+        let command = match listing {
+            Listing::Missing => allow_between(&client, &server, &row.key().port_name()),
+            Listing::Uncovered | Listing::Violation => {
+                Subcommand::Allow.with([row.key().id()]).in_namespace(&object.namespace)
+            }
+        };
+        let text = format!("{id}: the {object} has no rule for it either; run ");
+        self.plan.warnings.push(Level::Warning.message(advice![text, command]));
+    }
+
+    fn into_plan(self) -> Result<Plan, S::Error> {
+        let Self { writer: RuleWriter { store, .. }, mut changes, mut plan } = self;
+        let deleted = std::mem::take(&mut changes.deleted);
+        let mut reversed = BTreeSet::new();
+        for Changed { before, after, connections, entries } in changes.into_ordered() {
+            // A new rule for a network may also cover a connection that a person had blocked.
+            reversed.extend(
+                KeptBlocked::of([&before])
+                    .missing_in(&KeptBlocked::of([&after]))
+                    .map(ToString::to_string),
+            );
+            let is_new = store.find(&after.key()).is_none();
+            plan.warnings.extend(rule::check_enforceable(store, &before, &after)?);
+            if !is_new {
+                record_cleared_entries(store, &before, &after, &mut plan)?;
+            }
+            let mut results = Vec::new();
+            if let Some(mode) = after.mode().filter(|mode| is_new || before.mode() != Some(*mode)) {
+                results.push(format!("{} ({mode})", if is_new { "created" } else { "promoted" }));
+            }
+            if !connections.is_empty() {
+                results.push(format!("allows {}", list_some(&connections, 5)));
+            }
+            if !results.is_empty() {
+                plan.add_result(after.key(), results.join(", "));
+            }
+            if is_new || after != before {
+                let ids = list_some([connections, entries].concat(), 5);
+                let record = if ids.is_empty() {
+                    "for a new workload".to_owned()
+                } else {
+                    format!("allowed {ids}")
+                };
+                plan.write(store, after, Verb::Allow, record);
+            }
+        }
+        if !reversed.is_empty() {
+            let names = list_some(reversed, 5);
+            let text = format!("kept blocked until now, and allowed by the new rules: {names}");
+            plan.warnings.push(Level::Warning.message(text));
+        }
+        plan.operations.extend(deleted.iter().filter_map(|key| Some(store.find(key)?.delete())));
+        Ok(plan)
+    }
 }
 
-/// The peer of the uncovered item or violation with this ID.
-fn peer<'a>(object: &'a Resource, id: &str) -> Option<&'a PeerRef> {
-    let uncovered = object.uncovered().iter().find(|item| is_id_match(&item.id, id));
-    let mut violations = object.listed_violations();
-    let violation = violations.find(|violation| is_id_match(&violation.id, id));
-    uncovered.map(|item| &item.peer).or(violation.map(violation_peer))
+/// One ID stands for all ports of a scan. They can be blocked together, but not allowed.
+fn only_row(rows: Vec<Row>) -> Result<Row, RequestError> {
+    let [row] = rows.try_into().map_err(|rows: Vec<Row>| {
+        let (client, server) = rows[0].names();
+        let message = format!("{client} -> {server} has {} ports, as a scan does", rows.len());
+        RequestError::new(message, ADVICE_FOR_SCAN)
+    })?;
+    Ok(row)
 }
 
-/// The selector of the peer's own proposal or policy, else that of a rule for it, else one from the
-/// labels of recorded connections. The first two follow the user's rules for labels.
-pub(crate) fn peer_selector<S: StoreView>(
-    store: &S,
-    peer: &PeerRef,
-) -> Result<Option<LabelSelector>, S::Error> {
-    let objects = store
-        .objects()
-        .iter()
-        .map(|stored| &stored.object)
-        .filter(|object| other_end::is_for(object, peer));
-    let mut objects = objects.filter(|object| object.capabilities().peers == PeerKind::Network);
-    let of_rule = || {
-        let rules = store.objects().iter().flat_map(|stored| stored.object.evidence());
-        let mut rules = rules.filter(|rule| {
-            rule.provenance == Provenance::Observed
-                && (&rule.peer.kind, &rule.peer.namespace, &rule.peer.name)
-                    == (&peer.kind, &peer.namespace, &peer.name)
-        });
-        // With `--peer-scope namespace`, a rule selects all pods.
-        rules.find_map(|rule| rule.selector.clone().filter(|own| own.match_labels.is_some()))
+/// Fails if the user has to say how wide the rule may be.
+fn require_choice(row: &Row, entry: &Entry, by: AllowBy<'_>) -> Result<(), RequestError> {
+    let flags = entry.opening.flags().unwrap_or_default();
+    if by != AllowBy::Narrowest || flags.is_empty() {
+        return Ok(());
+    }
+    let (client, server) = row.names();
+    Err(RequestError::new(
+        format!("the {} cannot name the peer of {client} -> {server} alone", entry.object),
+        format!("to allow {}, repeat the command with {}", entry.opening.scope(), flags.join(" ")),
+    ))
+}
+
+/// The command for the owner of an end that the user may not change.
+fn ask_owner(store: &impl StoreView, row: &Row) -> Option<crate::UserMessage> {
+    let ends = [&row.client, &row.server].into_iter().filter_map(workload_of);
+    let namespace = ends.map(|workload| workload.namespace).find(|name| !store.may_change(name))?;
+    let (client, server) = row.names();
+    let command = allow_between(&client, &server, &row.key().port_name()).in_namespace(&namespace);
+    let text = format!("you may not change the policies of {namespace}, which may deny it too");
+    Some(Level::Warning.message(text).with_hint(advice!["ask its owner to run ", command]))
+}
+
+/// Says what the rules for `opened` allow.
+fn describe(row: &Row, opened: &[&Entry], by: AllowBy<'_>) -> String {
+    let ((client, server), port) = (row.shown_names(), port_name(row.port, None, row.protocol));
+    let Some(widest) = opened.iter().map(|entry| &entry.opening).max() else {
+        return format!(
+            "nothing to change: no policy that you may change denies {client} -> {server} {port}"
+        );
     };
-    match objects.find_map(|object| object.selector().cloned()).or_else(of_rule) {
-        Some(selector) => Ok(Some(selector)),
-        None => Ok(recorded_traffic::peer_selector(store.edges()?, peer)),
-    }
+    let manner = match (by, widest) {
+        (AllowBy::Networks(networks), _) => {
+            let networks: Vec<_> = networks.iter().map(ToString::to_string).collect();
+            &format!("; they allow all of {}", networks.join(" and "))
+        }
+        (AllowBy::Any(_), Opening::AnyCaller) | (AllowBy::Narrowest, Opening::Port) => {
+            "; they allow every other client too"
+        }
+        (AllowBy::Any(_), _) => "; they allow all public addresses",
+        (AllowBy::Name, _) | (AllowBy::Narrowest, Opening::Name) => ", wherever that name points",
+        (AllowBy::Narrowest, Opening::Nodes) => "; they allow all nodes",
+        (AllowBy::Narrowest, Opening::AnyAddress) => ", and every other address on that port",
+        (AllowBy::Narrowest | AllowBy::Addresses | AllowBy::Peer, _) => "",
+    };
+    format!("the new rules let {client} call {server} on {port}{manner}")
 }

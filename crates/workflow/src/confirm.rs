@@ -7,10 +7,10 @@ use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{self, Resource, Stored, Verb};
 use netenf_proposals::text::{Subcommand, describe_unexpected_denials, unexpected_denial_hint};
 
-use crate::call::Calls;
 use crate::message::{Level, RequestError, UserMessage};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
+use crate::table::Table;
 
 /// The most blocked connections that a warning names.
 const MAX_BLOCKED: usize = 10;
@@ -78,8 +78,7 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
 
 /// Names the connections that the trial of `policies` has blocked, and that nobody has decided.
 fn warn_of_blocked<'a>(policies: impl Iterator<Item = &'a Resource>) -> Option<UserMessage> {
-    let mut blocked = Calls::listed(policies, &Index::default()).undecided(|_| true);
-    blocked.retain(crate::call::Connection::was_blocked);
+    let blocked = Table::listed(policies, &Index::default()).undecided(|entry| entry.was_dropped);
     blocked.first()?;
     let names = blocked.iter().map(|connection| format!("{connection} [{}]", connection.id()));
     let text = format!("the trial has blocked {}", list_some(names, MAX_BLOCKED));

@@ -14,8 +14,8 @@ use netenf_proposals::lifecycle::{
 use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_proposals::text::{Command, Subcommand, describe_unexpected_denials, pluralize};
 
-use crate::allow::peer_selector;
 use crate::message::{Level, RequestError, UserMessage};
+use crate::peer_selector::peer_selector;
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
 

@@ -3,11 +3,13 @@
 use netenf_analysis::violation_list::deciding_policy;
 use netenf_api::Violation;
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{MIN_ID_PREFIX, Resource, is_id_match};
+use netenf_proposals::connection::ConnectionGroup;
+use netenf_proposals::lifecycle::{MIN_ID_PREFIX, Resource, Stored, is_id_match};
+use netenf_proposals::text::Subcommand;
 
-use crate::call::{ConnectionGroup, allow_into, dropped_with_id};
 use crate::message::RequestError;
 use crate::store_view::StoreView;
+use crate::table::{allow_into, dropped_with_id};
 
 /// The ID in `text`, which is `ID` or `violation/ID`.
 pub(crate) fn parse(text: &str) -> &str {
@@ -64,4 +66,31 @@ pub(crate) fn ambiguous(id: &str, matches: &str) -> RequestError {
         format!("the id {id:?} is ambiguous: {matches}"),
         "give more characters of the id, or the namespace with -n",
     )
+}
+
+/// Finds the object that contains this ID, which may be a unique prefix.
+pub(crate) fn find_object<'a>(
+    store: &'a impl StoreView,
+    id: &str,
+    namespace: Option<&str>,
+) -> Result<&'a Stored, RequestError> {
+    let is_wanted = |stored: &&Stored| {
+        namespace.is_none_or(|namespace| stored.object.key().namespace == namespace)
+            && is_listed(&stored.object, id)
+    };
+    let found: Vec<&Stored> = store.objects().iter().filter(is_wanted).collect();
+    match found.as_slice() {
+        [stored] => Ok(stored),
+        [] => Err(explain_missing(store, id).unwrap_or_else(|| {
+            RequestError::new(
+                format!("no uncovered connection or violation has the id {id:?}"),
+                advice![Subcommand::Diff, " and ", Subcommand::Violations, " show the ids"],
+            )
+        })),
+        several => {
+            let names: Vec<String> =
+                several.iter().map(|stored| stored.object.key().to_string()).collect();
+            Err(ambiguous(id, &format!("{} have it", names.join(" and "))))
+        }
+    }
 }

@@ -10,6 +10,8 @@ use netenf_proposals::lifecycle::is_leftover;
 use netenf_proposals::merge::{merge, merge_uncovered, replace_named_addresses};
 use netenf_proposals::render;
 
+use crate::timing::{Successes, is_before_its_rule};
+
 /// What was learned about one workload and direction.
 #[derive(Debug, Clone, Copy)]
 pub struct Learning<'a> {
@@ -49,7 +51,8 @@ impl Learning<'_> {
     pub fn policy(
         &self,
         stored: &WorkloadNetworkPolicy,
-        violations: Vec<Violation>,
+        mut violations: Vec<Violation>,
+        successes: &Successes,
     ) -> WorkloadNetworkPolicy {
         let mut policy = match self.learned {
             Some(learned) => {
@@ -57,8 +60,23 @@ impl Learning<'_> {
             }
             None => stored.clone(),
         };
+        violations.retain(|violation| !is_before_its_rule(stored, violation));
+        if let Some(status) = &mut policy.status {
+            status.acknowledged_violations.retain(|acknowledged| {
+                !violations
+                    .iter()
+                    .any(|new| successes.ends_acknowledgement(stored, acknowledged, new))
+            });
+        }
         if !violations.is_empty() {
             record_violations(&mut policy, violations);
+        }
+        if let Some(status) = &mut policy.status
+            && status.violations.iter().any(|denial| successes.has_recovered(stored, denial))
+        {
+            status.violations.retain(|denial| !successes.has_recovered(stored, denial));
+            status.active_violation_count =
+                i64::try_from(status.violations.len()).unwrap_or(i64::MAX);
         }
         replace_named_addresses(&mut policy);
         policy

@@ -11,9 +11,8 @@
 
 mod acknowledge;
 mod allow;
-mod call;
+mod changes;
 mod confirm;
-mod connection;
 mod decide;
 mod default_deny;
 mod demote;
@@ -24,26 +23,24 @@ mod learning;
 mod message;
 mod namespace;
 mod new_policy;
+mod peer_selector;
 mod plan;
 mod preflight_report;
 mod promote;
 mod prune;
 mod relearn;
 mod rollback;
+mod selection;
 mod store_view;
 mod suspend;
+mod table;
 mod table_gap;
+mod timing;
+mod unlisted;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge};
-pub use allow::{AllowBy, allow};
-pub use call::{
-    Connection, ConnectionGroup, ConnectionKey, Opening, UncoveredConnections, allow_into,
-    group_by_connection, group_drops, workload_of,
-};
+pub use allow::{AllowBy, AllowRequest, allow, allow_between};
 pub use confirm::confirm;
-pub use connection::{
-    ConnectionRef, allow_connections, block_connections, connections_of_new_workloads,
-};
 pub use decide::decide;
 pub use demote::{demote, isolation_warnings};
 pub use identifier::find_denied_connection;
@@ -54,15 +51,21 @@ pub use namespace::{
     NamespacePlan, UnnamedServers, confirm_namespace, monitor_namespace, protect_namespace,
     turn_on_dns_proxy, undecided_in_namespace,
 };
+pub use netenf_proposals::connection::{
+    ConnectionGroup, ConnectionKey, Opening, group_by_connection,
+};
 pub use plan::{ObjectResult, Plan};
 pub use preflight_report::preflight_warnings;
 pub use promote::{PromoteRequest, promote};
 pub use prune::{PruneRequest, prune};
 pub use relearn::relearn;
 pub use rollback::rollback;
+pub use selection::ConnectionRef;
 pub use store_view::StoreView;
 pub use suspend::{resume, suspend};
+pub use table::{Connection, Table, UncoveredConnections, allow_into, group_drops, workload_of};
 pub use table_gap::table_warnings;
+pub use timing::{LOADING_TIME, Successes, is_before_its_rule};
 
 #[cfg(test)]
 mod tests;

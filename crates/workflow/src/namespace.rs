@@ -13,17 +13,18 @@ use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
 use netenf_proposals::advice;
+use netenf_proposals::connection::{End, Opening};
 use netenf_proposals::lifecycle::{self, DenyAll, Resource, ResourceKey, Stored, Verb};
 use netenf_proposals::text::{self, Subcommand, pluralize};
 
-use crate::allow::AllowBy;
-use crate::call::{Calls, Connection, Opening};
-use crate::connection::{open, with_decision};
+use crate::acknowledge::with_decision;
+use crate::allow::{AllowBy, RuleWriter};
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::plan::Plan;
-use crate::promote::{Candidate, Preflight, PromoteRequest, promote_selected};
+use crate::promote::{Candidate, Preflight, PromoteRequest, Promotion, promote_selected};
 use crate::store_view::StoreView;
+use crate::table::{Connection, Entry, Evaluation, Table};
 
 mod dns_proxy;
 mod missing_policy;
@@ -78,7 +79,8 @@ pub fn monitor_namespace<S: StoreView>(
     );
     add_recorded_rules(store, traffic, &present, &mut policies)?;
     let all: Vec<&Resource> = present.iter().chain(&policies).collect();
-    let undecided = Calls::denied_by(&all, store.objects(), traffic)
+    let undecided = Evaluation::new(&all, store.objects(), traffic)
+        .table
         .undecided(is_among(store, namespace, &all));
     let missing_time = missing_time(traffic, &all, &request.requirements);
     let unnamed_servers = if store.is_cluster() {
@@ -103,7 +105,9 @@ pub fn undecided_in_namespace(
     traffic: &RecordedTraffic,
 ) -> Vec<Connection> {
     let all: Vec<_> = objects_of(store, namespace).iter().map(|stored| &stored.object).collect();
-    Calls::denied_by(&all, store.objects(), traffic).undecided(is_among(store, namespace, &all))
+    Evaluation::new(&all, store.objects(), traffic)
+        .table
+        .undecided(is_among(store, namespace, &all))
 }
 
 /// Switches all policies of a namespace to protect mode, or none. If the request asks for a
@@ -129,21 +133,6 @@ pub fn protect_namespace<S: StoreView>(
             None => {}
         }
     }
-    let objects = promotions.iter().map(|promotion| &promotion.object);
-    let all: Vec<&Resource> = objects.chain(protecting.iter().copied()).collect();
-    let calls = Calls::denied_by(&all, store.objects(), traffic);
-    for call in calls.iter().filter(|call| call.is_blocked_on_purpose()) {
-        for entry in call.entries.iter().filter(|entry| !entry.item.accepted) {
-            let Some(promotion) =
-                promotions.iter_mut().find(|own| own.object.key() == entry.object)
-            else {
-                continue;
-            };
-            for object in [&mut promotion.object, &mut promotion.policy] {
-                *object = with_decision(store, object, entry, Some(DECIDED_ELSEWHERE))?;
-            }
-        }
-    }
 
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
     let coverage = NamespaceCoverage::new(&neighbors);
@@ -154,8 +143,11 @@ pub fn protect_namespace<S: StoreView>(
         .zip(promotions.iter())
         .map(|(object, promotion)| Candidate { object, policy: &promotion.policy })
         .collect();
+    let all: Vec<_> =
+        promotions.iter().map(|promotion| &promotion.policy).chain(protecting).collect();
+    let evaluation = Evaluation::new(&all, store.objects(), traffic);
     let Preflight { checks, warnings: notes } =
-        request.run_preflight(store, store.objects(), traffic, &candidates);
+        request.check(store, traffic, &evaluation, &candidates);
     let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
     plan.warnings.extend(summary::warnings(&traffic.index, &neighbors));
     let has_flows = neighbors.iter().copied().any(has_flows);
@@ -169,8 +161,9 @@ pub fn protect_namespace<S: StoreView>(
     preflight::merge_restart_hints(
         watched.iter().zip(plan.checks.iter_mut().map(|(_, checks)| checks)),
     );
-    let undecided = calls.undecided(is_among(store, namespace, &neighbors));
+    let undecided = evaluation.table.undecided(is_among(store, namespace, &neighbors));
     if undecided.is_empty() && !plan.has_errors() {
+        copy_decisions(store, &evaluation.table, &mut promotions)?;
         for promotion in promotions {
             plan.add_result(promotion.policy.key(), "promoted (protect)");
             plan.replace(store, promotion.stored, promotion.policy, Verb::Promote, "to protect");
@@ -200,10 +193,18 @@ pub fn confirm_namespace(
     let mut stored = objects_of(store, namespace);
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
     let objects = store.objects().iter().map(|stored| &stored.object);
-    let undecided =
-        Calls::listed(objects, &traffic.index).undecided(is_among(store, namespace, &neighbors));
+    let mut table = Table::with_traffic(objects, traffic);
+    let all = store
+        .objects()
+        .iter()
+        .map(|stored| &stored.object)
+        .filter(|object| object.key().namespace == namespace);
+    table.add_cut_drops(&Vec::from_iter(all), store.objects(), traffic);
+    let undecided = table.undecided(is_among(store, namespace, &neighbors));
     stored.retain(|stored| stored.object.as_policy().is_some());
-    stored.extend(default_deny::stored(store, namespace));
+    // A person may have opened new workloads on purpose, by demoting their default-deny.
+    let closing = default_deny::stored(store, namespace).into_iter();
+    stored.extend(closing.filter(|stored| stored.object.mode() == Some(Mode::Protect)));
     let (mut checks, of_namespace) = (Vec::new(), NamespaceCoverage::new(&neighbors));
     for stored in stored.iter().filter(|stored| lifecycle::has_time_limit(&stored.object)) {
         let object = of_namespace.apply_to(&stored.object);
@@ -224,22 +225,10 @@ pub fn confirm_namespace(
     }
     let mut plan = Plan { checks, ..Plan::default() };
     if undecided.is_empty() && !plan.has_errors() {
-        if stored.iter().all(|stored| stored.object.mode() != Some(Mode::Protect)) {
-            let command =
-                Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
-            return Err(RequestError::new(
-                format!("no policy of {namespace} is in protect mode; its trial may have ended"),
-                advice!["start one with ", command],
-            ));
-        }
+        require_protecting(namespace, &stored)?;
+        refuse_suspended(store, namespace, &stored)?;
         plan = crate::confirm(store, &stored)?;
         plan.warnings.extend(crate::table_warnings(traffic, namespace));
-        let monitoring = stored.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
-        let names: Vec<String> = monitoring.map(|stored| stored.object.key().name).collect();
-        if !names.is_empty() {
-            let text = format!("in monitor mode, and so still open: {}", list_some(names, 5));
-            plan.warnings.push(Level::Warning.message(text));
-        }
     }
     Ok(NamespacePlan { plan, undecided, ..NamespacePlan::default() })
 }
@@ -257,16 +246,16 @@ fn objects_of<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored>
     store.objects().iter().filter(is_selected).collect()
 }
 
-/// Whether a key is that of one of `objects`, of the proposal that it replaces, or of the namespace's
+/// Whether an entry is of one of `objects`, of the proposal that it replaces, or of the namespace's
 /// default-deny.
 fn is_among<S: StoreView>(
     store: &S,
     namespace: &str,
     objects: &[&Resource],
-) -> impl Fn(&ResourceKey) -> bool + use<S> {
+) -> impl Fn(&Entry) -> bool + use<S> {
     let closing = default_deny::stored(store, namespace).into_iter().map(|stored| &stored.object);
     let keys: BTreeSet<_> = objects.iter().copied().chain(closing).map(Resource::key).collect();
-    move |key| keys.contains(key) || keys.contains(&key.counterpart())
+    move |entry| keys.contains(&entry.object) || keys.contains(&entry.object.counterpart())
 }
 
 /// Every present and future pod calls the DNS, which calls servers that no flow may show.
@@ -314,6 +303,24 @@ fn open_for_monitoring(
         );
         plan.warnings.push(Level::Warning.message(text));
     }
+}
+
+/// Fails if some of the policies are in monitor mode, to which the end of a trial returns them.
+fn require_protecting(namespace: &str, policies: &[&Stored]) -> Result<(), RequestError> {
+    let monitoring = policies.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
+    let names: Vec<String> = monitoring.map(|stored| stored.object.key().name).collect();
+    let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+    if names.len() == policies.len() {
+        let message =
+            format!("no policy of {namespace} is in protect mode; its trial may have ended");
+        return Err(RequestError::new(message, advice!["start one with ", command]));
+    }
+    if names.is_empty() {
+        return Ok(());
+    }
+    let message =
+        format!("nothing is confirmed, because these are in monitor mode: {}", list_some(names, 5));
+    Err(RequestError::new(message, advice!["protect them with ", command, ", and confirm again"]))
 }
 
 /// Fails if protect mode would block nothing.
@@ -372,10 +379,11 @@ fn add_recorded_rules<S: StoreView>(
         return Ok(());
     }
     let all: Vec<&Resource> = present.iter().chain(&*new).collect();
-    let calls = Calls::denied_by(&all, store.objects(), traffic);
+    let writer = RuleWriter { store, index: &traffic.index, by: AllowBy::Narrowest };
+    let table = Evaluation::new(&all, store.objects(), traffic).table;
     let keys: Vec<ResourceKey> = new.iter().map(Resource::key).collect();
-    for call in calls.iter() {
-        let is_learnable = call.entries.iter().all(|entry| {
+    for (key, row) in table.rows() {
+        let is_learnable = row.entries.iter().all(|entry| {
             keys.contains(&entry.object)
                 && entry.item.count > 0
                 && entry.item.selector.is_some()
@@ -385,11 +393,29 @@ fn add_recorded_rules<S: StoreView>(
         if !is_learnable {
             continue;
         }
-        for entry in &call.entries {
+        for entry in &row.entries {
             let Some(policy) = new.iter_mut().find(|policy| policy.key() == entry.object) else {
                 continue;
             };
-            open(store, &traffic.index, policy, entry, AllowBy::Narrowest, &mut Plan::default())?;
+            writer.open(policy, entry, &key.id(), &mut Plan::default())?;
+        }
+    }
+    Ok(())
+}
+
+/// Stores each decision at the ends that lack it, whose status would report the connection again.
+fn copy_decisions(
+    store: &impl StoreView,
+    table: &Table,
+    promotions: &mut [Promotion<'_>],
+) -> Result<(), RequestError> {
+    // An outside client has no policy that could lack it.
+    let decided = table.rows().iter().filter(|(key, _)| {
+        table.kept_blocked.contains(key) && !matches!(key.client, End::Outside(_))
+    });
+    for entry in decided.flat_map(|(_, row)| &row.entries).filter(|entry| !entry.item.accepted) {
+        if let Some(own) = promotions.iter_mut().find(|own| own.policy.key() == entry.object) {
+            own.policy = with_decision(store, &own.policy, entry, Some(DECIDED_ELSEWHERE))?;
         }
     }
     Ok(())

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
-    Change, NewRevision, Resource, ResourceKey, Stored, Verb, delivered_by,
+    Change, Decisions, NewRevision, Resource, ResourceKey, Stored, Verb, delivered_by,
 };
 use netenf_proposals::text::{Advice, Command, Subcommand, pluralize};
 
@@ -127,11 +127,15 @@ impl Plan {
         if let Some(stored) = store.find(&policy.key()) {
             return self.replace(store, stored, policy, verb, summary);
         }
-        // Only the agent writes the status of a policy.
+        // Only the agent writes the status of a policy, so a decision goes into an annotation.
+        let decided = policy.clone();
         if let (Resource::Policy(policy), true) = (&mut policy, store.is_cluster()) {
             Arc::make_mut(policy).status = None;
         }
         self.record(store, policy.clone(), verb, summary);
+        if decided.evidence().iter().any(|rule| rule.effective_at.is_some()) {
+            Decisions::between(&policy, &decided).annotate(&mut policy);
+        }
         self.operations.push(Change::Create(policy));
     }
 

@@ -1,12 +1,8 @@
 //! Turns proposals into policies, and switches policies to protect mode.
 
-use std::collections::BTreeMap;
-
-use netenf_analysis::denied_traffic::find_denied;
-use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight::{
-    self, Check, CheckName, CheckResult, ClusterChecks, KnownConnections, Outlook, PreflightInput,
-    RecordedWorkloads, Requirements,
+    self, Check, CheckName, CheckResult, ClusterChecks, PreflightInput, RecordedWorkloads,
+    Requirements,
 };
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::root_policy::find_reach;
@@ -14,16 +10,17 @@ use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_learn::ClusterLookup as _;
 use netenf_proposals::advice;
+use netenf_proposals::connection::{ConnectionKey, shown_id};
 use netenf_proposals::lifecycle::{
     self, DenyAll, Refusal, RefusalReason, Resource, Selection, Stored, Verb, is_id_match,
 };
 use netenf_proposals::text::{Advice, Command, Subcommand, pluralize};
 
-use crate::call::{Connection, ConnectionKey};
 use crate::default_deny;
 use crate::message::{Level, RequestError, UserMessage, field_warnings};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
+use crate::table::{Connection, Evaluation};
 
 /// How to promote, and what the user accepts.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -312,34 +309,37 @@ impl PromoteRequest {
         traffic: &RecordedTraffic,
         candidates: &[Candidate<'_>],
     ) -> Preflight {
-        let RecordedTraffic { edges, index, declared, unchecked, .. } = traffic;
         let policies: Vec<&Resource> =
             candidates.iter().map(|candidate| candidate.policy).collect();
-        let (denied, conflicts) = find_denied(stored, &policies, traffic);
-        let mut denied_by: BTreeMap<(String, String), Vec<DeniedTraffic>> = BTreeMap::new();
-        for traffic in denied {
-            denied_by.entry(traffic.policy.clone()).or_default().push(traffic);
-        }
+        self.check(store, traffic, &Evaluation::new(&policies, stored, traffic), candidates)
+    }
+
+    /// Checks `candidates`, whose policies are among the evaluated ones.
+    pub(crate) fn check(
+        &self,
+        store: &impl StoreView,
+        traffic: &RecordedTraffic,
+        evaluation: &Evaluation<'_>,
+        candidates: &[Candidate<'_>],
+    ) -> Preflight {
+        let RecordedTraffic { edges, index, .. } = traffic;
+        let Evaluation { table, denied, outlook, conflicts } = evaluation;
         let dns = index.dns();
-        let outlook = Outlook::new(
-            stored,
-            &policies,
-            index,
-            KnownConnections { recorded: edges, declared, unchecked },
-        );
+
         let (workloads, cluster) =
-            (RecordedWorkloads::new(edges), ClusterChecks::new(index, &outlook));
+            (RecordedWorkloads::new(edges), ClusterChecks::new(index, outlook));
         let mut checks = Vec::new();
         for &Candidate { object, policy } in candidates {
             let key = policy.key();
-            let denied = denied_by.remove(&(key.namespace, key.name)).unwrap_or_default();
+            let denied = denied.get(&(key.namespace, key.name)).map_or(&[][..], Vec::as_slice);
             let reach = find_reach(index, policy, edges);
             let coverage = traffic.coverage_of(object);
             let input = PreflightInput {
                 object,
                 recorded: &coverage.time,
                 // Without any recording, an empty list would pass as "nothing is denied".
-                denied: if edges.is_empty() { None } else { Some(denied.as_slice()) },
+                denied: if edges.is_empty() { None } else { Some(denied) },
+                kept_blocked: &table.kept_blocked,
                 // A full folder does not know the connections of all workloads.
                 is_recorded: !traffic.is_complete || workloads.contain(object),
                 index,
@@ -364,7 +364,7 @@ impl PromoteRequest {
                 traffic.source.as_ref(),
             ));
             found.extend(preflight::check_unread(&traffic.unread));
-            found.extend(outlook.checks(object, &denied));
+            found.extend(outlook.checks(object, denied, &table.kept_blocked));
             // These say whether it is time to begin, and this policy protects already.
             if object.mode() == Some(Mode::Protect) {
                 found.retain(|check| ![CheckName::Window, CheckName::Quiet].contains(&check.name));
@@ -411,9 +411,7 @@ fn uncovered_ids(object: &Resource, id: &str) -> Vec<String> {
         let is_listed = items.any(|item| is_id_match(&item.id, id));
         return if is_listed { vec![id.to_owned()] } else { Vec::new() };
     }
-    let own = items.filter(|item| {
-        ConnectionKey::of_item(object, item).is_some_and(|key| is_id_match(&key.id(), id))
-    });
+    let own = items.filter(|item| is_id_match(&shown_id(object, item), id));
     own.map(|item| item.id.clone()).collect()
 }
 
@@ -423,7 +421,11 @@ fn refuse_new_violations(store: &impl StoreView, seen: &Resource) -> Result<(), 
     match current.find(|new| seen.violations().iter().all(|known| known.id != new.id)) {
         None => Ok(()),
         Some(new) => Err(RequestError::new(
-            format!("{} has the new violation {}", seen.key(), new.id),
+            format!(
+                "{} has the new violation {}",
+                seen.key(),
+                ConnectionKey::of_violation(seen, new).id()
+            ),
             "check it, and promote again",
         )),
     }

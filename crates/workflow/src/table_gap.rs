@@ -50,8 +50,10 @@ fn checks(
     let mut checks: Vec<_> =
         gaps.into_iter().flatten().map(|gap| check_gap(&namespace, gap, start)).collect();
     // The table has what a status has cut. A loss in the table fails its own check.
-    let is_covered =
-        gaps.is_some_and(|gaps| gaps.iter().all(|gap| gap.is_loss() || !gap.ends_after(start)));
+    let is_covered = gaps.is_some_and(|gaps| {
+        gaps.iter()
+            .all(|gap| gap.is_loss() || gap.cause == GapCause::Scan || !gap.ends_after(start))
+    });
     let status = object.as_policy().and_then(|policy| policy.status.as_ref());
     let truncated = status.and_then(|status| status.violations_truncated).filter(|_| !is_covered);
     let count = usize::try_from(truncated.unwrap_or_default()).unwrap_or_default() + without_port;
@@ -74,6 +76,7 @@ fn check_gap(namespace: &str, gap: &TableGap, start: i64) -> Check {
         (GapCause::Missing, None) => {
             "the agent writes it if its CRDs and roles are current, and it learns in this namespace"
         }
+        (GapCause::Scan, _) => crate::table::ADVICE_FOR_SCAN,
         (GapCause::Unreadable(_), _) => "use the roles and the plugin of the agent's version",
         (_, None) => "wait until the agent has replaced it, and then for --min-window",
         (_, Some(_)) if fails => "wait until the gap is older than --min-window",

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
-use netenf_analysis::violation_list::ViolationFilter;
 use netenf_api::{Mode, Violation};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
@@ -121,6 +120,10 @@ fn without_rules(mut object: Resource) -> Resource {
     let Resource::Policy(policy) = &mut object else { panic!("{object:?}") };
     Arc::make_mut(policy).spec.kubernetes.as_mut().unwrap().egress = None;
     object
+}
+
+fn by_id(ids: &str) -> Vec<ConnectionRef> {
+    words(ids).into_iter().map(ConnectionRef::Id).collect()
 }
 
 fn words(text: &str) -> Vec<String> {
@@ -244,7 +247,7 @@ fn accepted_checks_do_not_cover_violations_after_the_review() {
     seen.status.as_mut().unwrap().violations.pop();
     let request = PromoteRequest { reviewed: vec![seen.into()], ..protect_anyway() };
     let plan = MemoryStore::with([policy(Mode::Monitor)]).promote(&request);
-    assert_eq!(described(plan), "refused: policy shop/web has the new violation m1admin");
+    assert_eq!(described(plan), "refused: policy shop/web has the new violation c074ee3d8");
 }
 
 #[test]
@@ -307,7 +310,8 @@ fn plans_new_rules(#[case] ids: &str, #[case] namespace: Option<&str>, #[case] e
     db.spec.target_ref.as_mut().unwrap().kind = netenf_api::TargetKind::StatefulSet;
     "db".clone_into(&mut db.spec.target_ref.as_mut().unwrap().name);
     let store = MemoryStore::with([policy(Mode::Monitor), named("db", db.into())]);
-    assert_eq!(described(allow(&store, &words(ids), namespace, AllowBy::Narrowest)), expected);
+    let request = AllowRequest { connections: &by_id(ids), by: AllowBy::Narrowest, namespace };
+    assert_eq!(described(allow(&store, None, request)), expected);
 }
 
 #[rstest]
@@ -338,10 +342,10 @@ fn plans_acknowledgements(
     #[case] reason: Option<&str>,
     #[case] expected: &str,
 ) {
-    let (store, ids) = (MemoryStore::with([policy(Mode::Monitor)]), ids.map(words));
+    let (store, ids) = (MemoryStore::with([policy(Mode::Monitor)]), ids.map(by_id));
     let request =
-        AcknowledgeRequest { filter: ViolationFilter::default(), ids: ids.as_deref(), reason };
-    assert_eq!(described(Ok(acknowledge(&store, &store.all(), &request))), expected);
+        AcknowledgeRequest { connections: ids.as_deref(), reason, ..AcknowledgeRequest::default() };
+    assert_eq!(described(acknowledge(&store, None, &request)), expected);
 }
 
 #[rstest]

@@ -173,6 +173,53 @@ fn a_denial_of_allowed_traffic_ends_a_trial() {
 }
 
 #[test]
+fn a_success_in_protect_mode_clears_a_denial_of_allowed_traffic() {
+    let Environment { plane, feed, agent, .. } = &Environment::start();
+    let user = User { client: plane.admin(), namespace: "shop" };
+    Namespace::new(plane.admin(), "shop", (feed, agent)).learn("db:5432");
+    let kubectl = Kubectl::new(plane.admin(), "shop");
+    let is_degraded = || kubectl.get(POLICY).unwrap().to_string().contains("Degraded");
+    user.run(PROTECT);
+    kubectl.wait("the denial is reported", |_| {
+        feed.deny("shop/web > shop/db:5432");
+        is_degraded()
+    });
+    kubectl.wait("it is cleared", |_| {
+        feed.connect("shop/web > shop/db:5432");
+        !is_degraded()
+    });
+}
+
+#[test]
+fn a_rule_that_the_network_still_loads_ends_no_trial() {
+    let Environment { plane, feed, agent, .. } = &Environment::start();
+    let user = User { client: plane.admin(), namespace: "shop" };
+    Namespace::new(plane.admin(), "shop", (feed, agent)).learn("db:5432");
+    let kubectl = Kubectl::new(plane.admin(), "shop");
+    let deny_after = |seconds| {
+        let mut flow = feed.denied("shop/web > shop/db:6379");
+        flow["time"] = json!(
+            (k8s_openapi::jiff::Timestamp::now()
+                + k8s_openapi::jiff::SignedDuration::from_secs(seconds))
+            .to_string()
+        );
+        feed.send(&flow);
+    };
+    let listed = || kubectl.get(POLICY).unwrap()["status"]["violations"].to_string();
+    user.run(&format!("{PROTECT} --revert-after 1h"));
+    deny_after(0);
+    kubectl.wait("the drop is listed", |_| listed().contains(":6379"));
+    user.run(&format!("allow {}", user.column("violations", "ID").concat()));
+
+    deny_after(30);
+    feed.deny("shop/web > shop/db:9000");
+    kubectl.wait("the drop after it is listed", |_| listed().contains(":9000"));
+    assert!(!listed().contains(":6379") && kubectl.get(NATIVE).is_some(), "{}", listed());
+    deny_after(200);
+    kubectl.wait("a later drop ends the trial", |kubectl| kubectl.get(NATIVE).is_none());
+}
+
+#[test]
 fn a_person_is_asked_before_monitor_mode_is_skipped() {
     let Some(tmux) = Tmux::with_plugin(admin(), 200, 50) else { return };
     let kubectl = Kubectl::in_new_namespace(admin(), "unmonitored");

@@ -873,6 +873,12 @@ spec:
                       items:
                         type: string
                       type: array
+                    effectiveAt:
+                      description: >-
+                        When a person allowed the connection, plus the time that the rule needs to take
+                        effect; earlier flows are no violations.
+                      format: date-time
+                      type: string
                     endPort:
                       description: The last port of a range; absent for a single port.
                       format: int32

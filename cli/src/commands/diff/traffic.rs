@@ -9,6 +9,7 @@ use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::{denied_traffic, monitor};
 use netenf_api::{Mode, UncoveredPeer, Violation};
 use netenf_learn::proposal::ObservedEdge;
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 use netenf_store::{Resource, ResourceKind};
@@ -53,8 +54,8 @@ struct Denied<'a> {
     traffic: DeniedTraffic,
     /// The uncovered item that lists it.
     item: Option<&'a UncoveredPeer>,
-    /// The id of its accepted uncovered item or acknowledged violation.
-    accepted: Option<&'a str>,
+    connection: ConnectionKey,
+    is_kept_blocked: bool,
 }
 
 // === impl Args ===
@@ -109,12 +110,15 @@ impl<'a> TrafficReport<'a> {
             .collect();
         let (denied, conflicts) = denied_traffic::find_denied(session.objects(), &objects, traffic);
         UserMessage::of_diagnostics(conflicts.iter()).into_iter().for_each(output::report_message);
+        let kept_blocked = KeptBlocked::of(session.objects().iter().map(|stored| &stored.object));
         let denied = denied.into_iter().map(|traffic| {
-            let object = by_name.get(&traffic.policy);
-            let item =
-                object.and_then(|object| preflight::find_uncovered(object.uncovered(), &traffic));
-            let accepted = object.and_then(|object| preflight::find_accepted(object, &traffic));
-            Denied { traffic, item, accepted }
+            let object = by_name[&traffic.policy];
+            Denied {
+                item: preflight::find_uncovered(object.uncovered(), &traffic),
+                connection: preflight::key_of_denied(object, &traffic),
+                is_kept_blocked: preflight::is_kept_blocked(&kept_blocked, object, &traffic),
+                traffic,
+            }
         });
         Self {
             recorded: traffic.edges.iter().map(|edge| edge.count).sum(),
@@ -140,7 +144,7 @@ impl<'a> TrafficReport<'a> {
             Some(DeniedJson {
                 violation: monitor::to_violation(&denied.traffic, Mode::Protect)?,
                 uncovered: denied.item.map(|item| item.id.as_str()),
-                accepted: denied.accepted.is_some(),
+                accepted: denied.is_kept_blocked,
             })
         });
         output::json(&Sorted(TrafficJson {
@@ -166,7 +170,7 @@ impl<'a> TrafficReport<'a> {
 
     fn rows(&self) -> impl Iterator<Item = Vec<String>> {
         let peer = |peer| output::peer_with_address(&render::peer(peer));
-        self.denied.iter().map(move |Denied { traffic: one, item, accepted }| {
+        self.denied.iter().map(move |Denied { traffic: one, item, connection, is_kept_blocked }| {
             let edge = &one.edge;
             vec![
                 format!("{}/{}", one.policy.0, one.policy.1),
@@ -175,10 +179,10 @@ impl<'a> TrafficReport<'a> {
                 format!("{}/{}", edge.port, render::protocol(edge.protocol)),
                 edge.count.to_string(),
                 reason(one),
-                match (accepted, item) {
-                    (Some(id), _) => format!("{id}(kept-blocked)"),
-                    (None, Some(item)) => item.id.clone(),
-                    (None, None) => String::new(),
+                match (is_kept_blocked, item) {
+                    (true, _) => format!("{}(kept-blocked)", connection.id()),
+                    (false, Some(_)) => connection.id(),
+                    (false, None) => String::new(),
                 },
             ]
         })

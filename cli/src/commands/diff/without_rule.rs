@@ -24,10 +24,8 @@ pub(super) fn lines(old: Option<&Resource>, object: &Resource, direction: Direct
             uncovered(item, direction, if is_known { Change::Same } else { Change::Uncovered });
         let connection = ConnectionKey::of_item(object, item).map(|key| key.id());
         if !item.accepted {
-            let id = connection.clone().unwrap_or_else(|| item.id.clone());
-            let of_both_ends = UncoveredPeer { id, ..item.clone() };
-            line.evidence.next_step = Some(NextStep::of(object, item).into());
-            line.evidence.connection_step = Some(NextStep::of(object, &of_both_ends).into());
+            line.evidence.next_step = Some(NextStep::with_id(object, item, &item.id).into());
+            line.evidence.connection_step = Some(NextStep::of(object, item).into());
         }
         line.evidence.connection = connection;
         line

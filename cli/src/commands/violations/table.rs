@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
-use netenf_api::{Mode, Violation, ViolationReason};
+use netenf_api::{Mode, PeerRef, Violation, ViolationReason};
+use netenf_proposals::connection::{End, is_meant_to_pass, join_outside_clients};
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
 use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection, group_drops};
@@ -80,7 +81,11 @@ impl Args {
 
 impl Row {
     fn of_connections(entries: &[ListedViolation<'_>]) -> Vec<Self> {
-        let groups = group_by_connection(entries.iter().map(|entry| (connection_of(entry), entry)));
+        let keyed = entries.iter().map(|entry| (connection_of(entry), entry));
+        let (outages, others): (Vec<_>, Vec<_>) = keyed.partition(|(_, entry)| {
+            is_meant_to_pass(entry.policy.object.evidence(), &entry.violation)
+        });
+        let groups = group_by_connection(outages.into_iter().chain(join_outside_clients(others)));
         let rows = groups.into_iter().map(|group| {
             let ends = || group.members.iter().map(|entry| &*entry.violation);
             let mut row = Self::of_violation(group.members[0]);
@@ -99,6 +104,14 @@ impl Row {
             if let Some(known) = ends().find(has_address) {
                 (row.violation.source, row.violation.dest) =
                     (known.source.clone(), known.dest.clone());
+            }
+            if group
+                .members
+                .iter()
+                .any(|entry| connection_of(entry).client.to_string() != group.client)
+            {
+                row.violation.source =
+                    PeerRef { kind: Some(End::World.to_string()), ..PeerRef::default() };
             }
             if ends().any(|end| end.direction != row.violation.direction) {
                 "both".clone_into(&mut row.direction);

@@ -16,7 +16,7 @@ use netenf_objects::Index;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::merge;
 use netenf_store::{ResourceKey, Verb};
-use netenf_workflow::{Learning, UncoveredConnections};
+use netenf_workflow::{Learning, Successes, UncoveredConnections};
 
 use super::Session;
 use super::folder_changes::FolderChanges;
@@ -118,7 +118,7 @@ impl Session {
         crate::wiring::cluster_state::report_diagnostics(differences.iter());
         drop(policies);
         let flows = PromotedFlows { proposals: promoted, violations, last };
-        Self::update_policies(flows, options, &mut changes, &mut result)?;
+        Self::update_policies(flows, &learned, options, &mut changes, &mut result)?;
         let read = if options.fresh { StateFiles::fresh } else { StateFiles::read };
         let mut files = self.folder().map(read).transpose()?.unwrap_or_default();
         (result.earlier_window, result.is_first) = (files.window(), files.is_empty());
@@ -179,6 +179,7 @@ impl Session {
     /// Adds violations and uncovered items to the policies of promoted workloads.
     fn update_policies(
         mut flows: PromotedFlows,
+        learned: &LearningResult,
         options: &LearnOptions,
         changes: &mut FolderChanges<'_>,
         result: &mut LearnResult,
@@ -197,7 +198,9 @@ impl Session {
                 limits: options.limits,
                 last_observation: flows.last,
             };
-            let object = Resource::from(learning.policy(policy, violations));
+            let successes =
+                Successes::of(learned, stored.object.listed_violations().chain(&violations));
+            let object = Resource::from(learning.policy(policy, violations, &successes));
             if let Some(proposal) = proposal {
                 result.policy_count += 1;
                 result.count_uncovered(proposal, &object);

@@ -167,7 +167,8 @@ impl StoreView for Session {
     }
 
     fn now(&self) -> Time {
-        Time(clock::now())
+        // Flows are compared with this time, and the clock of a laptop may be wrong.
+        Time(self.cluster().map_or_else(clock::now, |store| store.connection().server_time()))
     }
 
     /// The user as the API server knows them, or the local user for a folder.

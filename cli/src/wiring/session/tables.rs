@@ -53,6 +53,10 @@ impl Session {
             Err(error) if error.code() == Some(403) => {
                 (Vec::new(), GapCause::Unreadable("you may not list connectiontables".to_owned()))
             }
+            // A decision may end an outage, and most IDs are also in a status.
+            Err(error) if self.needs_all_tables => {
+                (Vec::new(), GapCause::Unreadable(error.to_string()))
+            }
             Err(error) => return Err(error),
         };
         let namespaces = self.listing.objects.iter().map(|stored| stored.object.key().namespace);

@@ -114,6 +114,6 @@ fn a_derived_change_shows_its_other_end_and_its_default_deny() {
         environment,
         &format!("allow {} --dir policies", id("deployment-web-egress")),
         0,
-        &format!("allow {} -n pay-staging --dir policies", id("deployment-pay-ingress").trim()),
+        "allow c0144c215 -n pay-staging --dir policies",
     );
 }

@@ -4,10 +4,11 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use netenf_api::{
-    Direction, Mode, Provenance, RuleEvidence, WorkloadNetworkPolicy, WorkloadNetworkPolicySpec,
+    Direction, Mode, PeerRef, Protocol, Provenance, RuleEvidence, WorkloadNetworkPolicy,
+    WorkloadNetworkPolicySpec,
 };
 use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
-use netenf_learn::{self as learn, ClusterLookup as _};
+use netenf_learn::{self as learn, ClusterLookup as _, PeerType};
 use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
 use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, PolicyObject, RuleId};
@@ -34,7 +35,9 @@ use in_force::InForce;
 pub use sharing::SharedLabels;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};
-pub use violation::{merge_violations, record_violations, to_violation, unacknowledged_violations};
+pub use violation::{
+    limit_violations, merge_violations, record_violations, to_violation, unacknowledged_violations,
+};
 
 /// A `WorkloadNetworkPolicy`, prepared for evaluation.
 #[derive(Debug, Clone)]
@@ -72,7 +75,7 @@ pub struct DeniedTraffic {
     /// Whether the enforcer denied it although a rule of the policy allows it.
     pub is_unexpected: bool,
     /// The protocol, if it has no ports. That of the edge has no meaning then.
-    pub other_protocol: Option<netenf_api::Protocol>,
+    pub other_protocol: Option<Protocol>,
 }
 
 impl MonitoredPolicy {
@@ -157,10 +160,18 @@ impl MonitoredPolicy {
             return false;
         }
         let peer = render::peer(denied.peer());
-        let port = (Some(denied.edge.port), render::protocol(denied.edge.protocol));
-        self.added
-            .iter()
-            .any(|rule| (rule.port, rule.protocol) == port && is_added_for_network(rule, &peer))
+        self.has_rule_for_network(&peer, render::protocol(denied.edge.protocol), denied.edge.port)
+    }
+
+    /// Whether a person allowed this port of a peer whose addresses are unknown.
+    pub fn has_rule_for_network(&self, peer: &PeerRef, protocol: Protocol, port: u16) -> bool {
+        // A table joins too many outside clients in one row, and a network may have only some of them.
+        if PeerType::from(&peer.kind) == PeerType::NodePort && peer.service.is_none() {
+            return false;
+        }
+        self.added.iter().any(|rule| {
+            (rule.port, rule.protocol) == (Some(port), protocol) && is_added_for_network(rule, peer)
+        })
     }
 
     /// The direction it applies to. Istio policies only apply to ingress.

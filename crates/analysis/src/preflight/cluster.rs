@@ -11,6 +11,7 @@ use netenf_objects::{Index, translation};
 use netenf_policy::{Direction, Endpoint, Peer, PodSet, Policy, Rule};
 use netenf_proposals::advice;
 use netenf_proposals::backend::Body;
+use netenf_proposals::connection::shown_id;
 use netenf_proposals::lifecycle::{Resource, delivered_by};
 use netenf_proposals::text::{NextStep, Subcommand};
 
@@ -128,11 +129,9 @@ impl<'a> ClusterChecks<'a> {
         }
         let open = object.uncovered().iter().filter(|item| !matching.nodes && !item.accepted);
         let api_server = open.filter(|item| item.reason == UncoveredReason::ApiServer);
-        details.extend(
-            api_server.map(|item| {
-                format!("the API server [{}]: {}", item.id, NextStep::of(object, item))
-            }),
-        );
+        details.extend(api_server.map(|item| {
+            format!("the API server [{}]: {}", shown_id(object, item), NextStep::of(object, item))
+        }));
         warning(CheckName::Addresses, "peers that Cilium does not match by address", details)
     }
 

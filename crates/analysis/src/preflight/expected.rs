@@ -12,9 +12,9 @@ use netenf_objects::Index;
 use netenf_objects::index::Server;
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, Policy, Protocol, Transport};
-use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::connection::{ConnectionKey, End};
 use netenf_proposals::lifecycle::{Resource, is_rule_for_api_server};
-use netenf_proposals::{render, text};
+use netenf_proposals::render;
 
 use super::named_peer::peer_of_pattern;
 use super::selectors::target;
@@ -23,8 +23,6 @@ use crate::evaluator::connection::sidecar::ControlPlanes;
 use crate::evaluator::connection::{CallEnds, Via};
 use crate::query::qualified_name;
 use crate::unchecked::Certainty;
-
-pub(super) const API_SERVER: &str = "apiserver";
 
 /// A connection that the objects of the cluster declare.
 #[derive(Debug, Clone, PartialEq)]
@@ -69,18 +67,10 @@ pub(super) struct ExpectedConnection {
     pub(super) recorded: Option<ConnectionKey>,
 }
 
-/// Identifies a connection by the names of its ends, whichever pods they have.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(super) struct ConnectionKey {
-    pub(super) client: String,
-    pub(super) server: String,
-    pub(super) transport: (Protocol, u16),
-}
-
 /// One end of a connection.
 #[derive(Debug, Clone)]
 pub(super) struct Party {
-    pub(super) name: String,
+    pub(super) name: End,
     pub(super) workload: Option<Workload>,
     pub(super) endpoints: Vec<Endpoint>,
     /// Whether it is unknown which of the endpoints is meant, so that one allowed is enough.
@@ -141,21 +131,11 @@ pub(super) fn seen(index: &Index, edge: &ObservedEdge) -> Option<ExpectedConnect
     };
     Some(ExpectedConnection {
         transport: (edge.protocol, edge.port),
-        recorded: Some(key_of(edge)),
+        recorded: Some(ConnectionKey::of_edge(edge)),
         client,
         server,
         cause,
     })
-}
-
-/// The key of a recorded edge.
-pub(super) fn key_of(edge: &ObservedEdge) -> ConnectionKey {
-    let name = |peer| peer_name(&render::peer(peer));
-    ConnectionKey {
-        client: name(&edge.source.peer),
-        server: name(&edge.destination.peer),
-        transport: (edge.protocol, edge.port),
-    }
 }
 
 /// The connections to the current endpoints of the Services in the evidence of a rule. The API
@@ -174,11 +154,7 @@ pub(super) fn through_services(
     if is_rule_for_api_server(object, rule) {
         let (client, server) = (Party::of_workload(index, &own)?, Party::api_server(index)?);
         return Some(vec![ExpectedConnection {
-            recorded: Some(ConnectionKey {
-                client: client.name.clone(),
-                server: server.name.clone(),
-                transport,
-            }),
+            recorded: Some(key(&client.name, &server.name, transport)),
             transport: (transport.0, index.api_server()?.port),
             client,
             server,
@@ -188,10 +164,10 @@ pub(super) fn through_services(
     let (client, seen_server, namespace) = match object.direction()? {
         Direction::Egress => {
             let namespace = rule.peer.namespace.as_deref().unwrap_or(&own.namespace);
-            (Party::of_workload(index, &own)?, peer_name(&rule.peer), namespace)
+            (Party::of_workload(index, &own)?, End::server(&rule.peer), namespace)
         }
         Direction::Ingress => {
-            (Party::of_peer(index, &rule.peer)?, qualified_name(&own), &*own.namespace)
+            (Party::of_peer(index, &rule.peer)?, End::from(&own), &*own.namespace)
         }
     };
     let mut found = Vec::new();
@@ -206,11 +182,7 @@ pub(super) fn through_services(
         let called = port.parse().ok();
         let servers = servers(index, (namespace, name), called, transport);
         found.extend(by_workload(servers).map(|(server, port)| ExpectedConnection {
-            recorded: Some(ConnectionKey {
-                client: client.name.clone(),
-                server: seen_server.clone(),
-                transport,
-            }),
+            recorded: Some(key(&client.name, &seen_server, transport)),
             client: client.clone(),
             server,
             transport: (transport.0, port),
@@ -264,9 +236,10 @@ fn servers(
 }
 
 fn by_workload(servers: Vec<Server>) -> impl Iterator<Item = (Party, u16)> {
-    let mut parties: BTreeMap<(String, u16), Party> = BTreeMap::new();
+    let mut parties: BTreeMap<(End, u16), Party> = BTreeMap::new();
     for Server { workload, endpoint, port } in servers {
-        let name = workload.as_ref().map_or_else(|| endpoint_name(&endpoint), qualified_name);
+        let name =
+            workload.as_ref().map_or_else(|| End::Other(endpoint_name(&endpoint)), End::from);
         let party = || Party {
             name: name.clone(),
             workload,
@@ -324,7 +297,9 @@ pub(super) fn forwarded(index: &Index, policy: &Policy) -> Vec<ExpectedConnectio
         .flatten()
         .filter(|rule| rule.peers.iter().any(|peer| peer.blocks().next().is_some()));
     for rule in for_networks {
-        let Some(nodes) = Party::new("nodes".to_owned(), index.node_endpoints()) else { break };
+        let Some(nodes) = Party::new(End::Other("nodes".to_owned()), index.node_endpoints()) else {
+            break;
+        };
         for workload in index.selected_by(&policy.object.key().0.into(), &policy.subject.pods) {
             let Some(server) = Party::of_workload(index, &workload) else { continue };
             let Some(pod) = server.endpoints[0].as_pod() else { continue };
@@ -350,21 +325,12 @@ pub(super) fn forwarded(index: &Index, policy: &Policy) -> Vec<ExpectedConnectio
     found
 }
 
-/// The name of a peer as an end of a connection. `direction` is that of the policy at the other end.
-pub fn end_name(peer: &PeerRef, direction: Direction) -> String {
-    // A node port hides its clients.
-    if PeerType::from(&peer.kind) == PeerType::NodePort && direction == Direction::Ingress {
-        EndpointPattern::World.to_string()
-    } else {
-        peer_name(peer)
-    }
-}
-
-fn peer_name(peer: &PeerRef) -> String {
-    if PeerType::from(&peer.kind) == PeerType::ApiServer {
-        API_SERVER.to_owned()
-    } else {
-        text::peer(peer)
+fn key(client: &End, server: &End, (protocol, port): (Protocol, u16)) -> ConnectionKey {
+    ConnectionKey {
+        client: client.clone(),
+        server: server.clone(),
+        port: Some(port),
+        protocol: render::protocol(protocol),
     }
 }
 
@@ -400,35 +366,21 @@ impl Host {
 
 impl ExpectedConnection {
     pub(super) fn key(&self) -> ConnectionKey {
-        ConnectionKey {
-            client: self.client.name.clone(),
-            server: self.server.name.clone(),
-            transport: self.transport,
-        }
+        key(&self.client.name, &self.server.name, self.transport)
     }
 
-    /// Whether a person has decided in `object` that it stays blocked.
-    pub(super) fn is_blocked_on_purpose(&self, index: &Index, object: &Resource) -> bool {
-        let Some(direction) = object.direction() else { return false };
-        let (_, other) =
-            render::learned_direction(direction).subject_and_peer(&self.client, &self.server);
-        let wanted = (render::protocol(self.transport.0), Some(self.transport.1));
-        let accepted = object.uncovered().iter().filter(|item| item.accepted);
-        let accepted = accepted.map(|item| (&item.peer, (item.protocol, item.port)));
-        let acknowledged = object.acknowledged().iter().map(|entry| {
-            let violation = &entry.violation;
-            (violation_peer(violation), (violation.protocol, violation.dst_port))
-        });
-        // The decision has the peer as it is stored, which may differ from the declared one: an
-        // address of a pod is stored as its workload.
-        let name = || {
-            let peer = peer_of_pattern(other.pattern.as_ref()?, direction, self.transport, index)?;
-            Some(end_name(&peer, direction))
+    /// The key under which a decision about it is stored. That may differ from the declared one: an
+    /// address of a pod is stored as its workload.
+    pub(super) fn stored_key(&self, index: &Index) -> ConnectionKey {
+        let stored = |party: &Party, direction| {
+            peer_of_pattern(party.pattern.as_ref()?, direction, self.transport, index)
         };
-        accepted.chain(acknowledged).any(|(peer, transport)| {
-            transport == wanted
-                && end_name(peer, direction) == name().unwrap_or_else(|| other.name.clone())
-        })
+        let mut key = self.key();
+        key.client =
+            stored(&self.client, Direction::Ingress).as_ref().map_or(key.client, End::client);
+        key.server =
+            stored(&self.server, Direction::Egress).as_ref().map_or(key.server, End::server);
+        key
     }
 
     /// The connection and its cause on one line.
@@ -443,13 +395,7 @@ impl ExpectedConnection {
             Cause::Sidecar => ", without which its proxy does not start".to_owned(),
             Cause::Declared(place, _) => format!(", declared in {place}"),
         };
-        format!("{}{cause}", self.summary())
-    }
-
-    /// The ends and the port.
-    pub(super) fn summary(&self) -> String {
-        let (protocol, port) = self.transport;
-        format!("{} -> {} {port}/{}", self.client.name, self.server.name, protocol.name())
+        format!("{}{cause}", self.key())
     }
 
     pub(super) fn ends(&self) -> CallEnds<'_> {
@@ -476,11 +422,11 @@ impl ExpectedConnection {
 impl Party {
     /// The current pods of a workload; `None` if it is gone.
     pub(super) fn of_workload(index: &Index, workload: &Workload) -> Option<Self> {
-        let party = Self::new(qualified_name(workload), index.endpoints_of(workload)?)?;
+        let party = Self::new(workload.into(), index.endpoints_of(workload)?)?;
         Some(Self { workload: Some(workload.clone()), ..party })
     }
 
-    pub(super) fn new(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
+    pub(super) fn new(name: End, endpoints: Vec<Endpoint>) -> Option<Self> {
         if endpoints.is_empty() {
             return None;
         }
@@ -488,10 +434,10 @@ impl Party {
     }
 
     pub(super) fn api_server(index: &Index) -> Option<Self> {
-        Self::new(API_SERVER.to_owned(), index.api_server_endpoints())
+        Self::new(End::ApiServer, index.api_server_endpoints())
     }
 
-    fn any(name: String, endpoints: Vec<Endpoint>) -> Option<Self> {
+    fn any(name: End, endpoints: Vec<Endpoint>) -> Option<Self> {
         Some(Self { is_any: true, ..Self::new(name, endpoints)? })
     }
 
@@ -500,7 +446,7 @@ impl Party {
             (PeerType::ApiServer, ..) => Self::api_server(index),
             // A node has an address in each family, and a rule may be for one of them.
             (PeerType::Node, _, name) => {
-                Self::any(peer_name(peer), vec![index.endpoint_of_node(name?)?])
+                Self::any(End::server(peer), vec![index.endpoint_of_node(name?)?])
             }
             (_, namespace, name) => {
                 Self::of_workload(index, &Workload::new(namespace?, peer.kind.as_deref()?, name?))
@@ -516,14 +462,14 @@ impl Party {
             }
             EndpointPattern::ApiServer => Self::api_server(index),
             EndpointPattern::IpBlock(block) => {
-                Self::new(format!("external/{pattern}"), vec![index.endpoint_at(block.addr())])
+                Self::new(End::Outside(pattern.to_string()), vec![index.endpoint_at(block.addr())])
             }
             EndpointPattern::DomainName(name) => {
                 // Any name below a pattern stands for it.
                 let domain = DomainName::parse(&name.replace('*', "any"))?;
-                Self::new(format!("external/{name}"), vec![Endpoint::DomainName(domain)])
+                Self::new(End::Outside(name.clone()), vec![Endpoint::DomainName(domain)])
             }
-            EndpointPattern::World => Self::any(pattern.to_string(), outside.to_vec()),
+            EndpointPattern::World => Self::any(End::World, outside.to_vec()),
             EndpointPattern::Pod { .. }
             | EndpointPattern::Namespace(_)
             | EndpointPattern::Node(_)

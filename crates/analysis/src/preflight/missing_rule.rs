@@ -7,10 +7,11 @@ use netenf_objects::{Index, NAMESPACE_NAME};
 use netenf_policy::{
     Direction, Endpoint, ExtendedSupport, ExtendedTarget, Layer, MeshMode, Selector,
 };
+use netenf_proposals::connection::End;
 use netenf_proposals::render;
 use serde_json::{Value, json};
 
-use super::expected::{API_SERVER, ExpectedConnection, Party};
+use super::expected::{ExpectedConnection, Party};
 use crate::evaluator::connection::{HopEnd, NeededRule};
 use crate::evaluator::hop::{Detour, Ports};
 use crate::query::selector_of;
@@ -107,7 +108,9 @@ fn extended_peer(index: &Index, party: &Party) -> Option<Value> {
         Endpoint::Node { addresses, .. }
             if addresses.is_empty() && support.enforces(&ExtendedTarget::Nodes) =>
         {
-            Some(json!({"entity": if party.name == API_SERVER { "ApiServer" } else { "Nodes" }}))
+            Some(
+                json!({"entity": if party.name == End::ApiServer { "ApiServer" } else { "Nodes" }}),
+            )
         }
         Endpoint::Pod(_)
         | Endpoint::Node { .. }

@@ -11,11 +11,12 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject};
 use netenf_proposals::advice;
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 
 use super::cluster::{MAX_DETAILS, warning};
-use super::expected::{self, Cause, ConnectionKey, DeclaredConnection, ExpectedConnection, Host};
+use super::expected::{self, Cause, DeclaredConnection, ExpectedConnection, Host};
 use super::missing_rule::RuleHint;
 use super::open::OtherPolicies;
 use super::unknown_client::UnknownClients;
@@ -31,7 +32,7 @@ use crate::unchecked::UncheckedConnection;
 
 mod connections;
 
-use connections::expected_connections;
+use connections::{expected_connections, is_answered_by_addresses};
 
 /// What policies that are promoted together do to the connections that are expected.
 #[derive(Debug)]
@@ -149,7 +150,9 @@ impl<'a> Outlook<'a> {
                 Cause::Service { name, port, .. } if checks_services => Some((name.clone(), *port)),
                 _ => None,
             };
-            if evaluated.insert((connection.key(), untranslated)) {
+            if evaluated.insert((connection.key(), untranslated))
+                && !is_answered_by_addresses(&connection, promoted)
+            {
                 let clients = &mut connection.client.endpoints;
                 *clients = context.with_identities(std::mem::take(clients));
                 outlook.evaluate(&connection, &sides);
@@ -173,23 +176,28 @@ impl<'a> Outlook<'a> {
 
     /// The checks of one of the promoted policies. `denied` is the recorded traffic that it denies,
     /// which another check reports.
-    pub fn checks(&self, object: &Resource, denied: &[DeniedTraffic]) -> Vec<Check> {
+    pub fn checks(
+        &self,
+        object: &Resource,
+        denied: &[DeniedTraffic],
+        kept_blocked: &KeptBlocked,
+    ) -> Vec<Check> {
         let key = object.key();
         let mut policies = self.promoted.get(&key.namespace).into_iter().flatten();
         let Some(policy) = policies.find(|policy| *policy.object.name == *key.name) else {
             return Vec::new();
         };
         let reported: HashSet<ConnectionKey> =
-            denied.iter().map(|denied| expected::key_of(&denied.edge)).collect();
+            denied.iter().map(|denied| ConnectionKey::of_edge(&denied.edge)).collect();
         let mut groups: BTreeMap<CheckName, Vec<&Finding>> = BTreeMap::new();
         let mut unknown = Vec::new();
         for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
             let Finding { connection, direction, doubt, .. } = finding;
-            if connection.is_blocked_on_purpose(self.index, object) {
+            if kept_blocked.contains(&connection.stored_key(self.index)) {
                 continue;
             }
             if let Some(doubt) = doubt {
-                unknown.push(format!("{}: {doubt}", connection.summary()));
+                unknown.push(format!("{}: {doubt}", connection.key()));
             }
             let is_reported =
                 reported.contains(&connection.recorded.clone().unwrap_or_else(|| connection.key()));

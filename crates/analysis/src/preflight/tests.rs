@@ -37,6 +37,7 @@ fn recorded(window: Option<i64>) -> RecordedTime {
 
 fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
     let facts = PreflightInput {
+        kept_blocked: &netenf_proposals::connection::KeptBlocked::of([object]),
         object,
         recorded: &recorded(window),
         denied: None,
@@ -220,6 +221,7 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
 ) {
     let (object, denied) = (with_uncovered(accepted), denied());
     let facts = PreflightInput {
+        kept_blocked: &netenf_proposals::connection::KeptBlocked::of([&object]),
         object: &object,
         recorded: &RecordedTime::default(),
         denied: Some(&denied),
@@ -254,9 +256,9 @@ fn an_uncovered_entry_must_match_protocol_and_port() {
 
 #[rstest]
 #[case::nothing(&[], CheckResult::Pass, "uncovered: 0")]
-#[case::open(&[false], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [u1out])")]
-#[case::accepted(&[true, true], CheckResult::Accepted, "uncovered: 0, kept blocked: 2 (u1out, u2db)")]
-#[case::both(&[false, true], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [u1out]), kept blocked: 1")]
+#[case::open(&[false], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [cd9977068])")]
+#[case::accepted(&[true, true], CheckResult::Accepted, "uncovered: 0, kept blocked: 2 (cd9977068, c9d15b83f)")]
+#[case::both(&[false, true], CheckResult::Fail, "uncovered: 1 (api.example.com 443/TCP external [cd9977068]), kept blocked: 1")]
 fn lists_accepted_entries(
     #[case] accepted: &[bool],
     #[case] result: CheckResult,
@@ -285,6 +287,7 @@ fn a_recording_of_the_required_time_passes(
 ) {
     let object = egress(&json!([{}]), &json!([]));
     let facts = PreflightInput {
+        kept_blocked: &netenf_proposals::connection::KeptBlocked::of([&object]),
         object: &object,
         recorded: &recorded(Some(window)),
         denied: None,
@@ -355,6 +358,7 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
     let reach = Reach { workloads: workloads.collect(), is_complete, narrower: None };
     let object = egress(&json!([{}]), &json!([]));
     let input = PreflightInput {
+        kept_blocked: &netenf_proposals::connection::KeptBlocked::of([&object]),
         object: &object,
         recorded: &RecordedTime::default(),
         denied: None,

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use netenf_api::{Mode, Provenance, UncoveredPeer, UncoveredReason};
 use netenf_learn::{self as learn, PeerKind};
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked, shown_id};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::is_listed_peer;
 use netenf_proposals::text::{Subcommand, describe_unexpected_denials, times, uncovered_reason};
@@ -14,15 +15,17 @@ use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 use crate::evaluator::monitor::{DeniedTraffic, to_violation};
 
 pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
-    let (accepted, open): (Vec<_>, Vec<_>) =
-        input.object.uncovered().iter().partition(|item| item.accepted);
+    let (accepted, open): (Vec<_>, Vec<_>) = input.object.uncovered().iter().partition(|item| {
+        let key = ConnectionKey::of_item(input.object, item);
+        item.accepted || key.is_some_and(|key| input.kept_blocked.contains(&key))
+    });
     let entries = |items: &[&UncoveredPeer]| -> Vec<String> {
-        items.iter().map(|item| entry(item)).collect()
+        items.iter().map(|item| entry(input.object, item)).collect()
     };
     match (open.is_empty(), accepted.is_empty()) {
         (true, true) => item(CheckName::Uncovered, CheckResult::Pass, "uncovered: 0".to_owned()),
         (true, false) => {
-            let ids: Vec<&str> = accepted.iter().map(|item| item.id.as_str()).collect();
+            let ids: Vec<_> = accepted.iter().map(|item| shown_id(input.object, item)).collect();
             let message = format!("uncovered: 0, kept blocked: {} ({})", ids.len(), ids.join(", "));
             Check {
                 details: entries(&accepted),
@@ -60,12 +63,17 @@ pub(super) fn uncovered(input: &PreflightInput<'_>) -> Check {
 }
 
 /// An uncovered item with its id, on one line.
-fn entry(item: &UncoveredPeer) -> String {
+fn entry(object: &Resource, item: &UncoveredPeer) -> String {
     let peer = &item.peer;
     let name =
         peer.name.as_deref().or(peer.names.first().map(String::as_str)).or(peer.address.as_deref());
     let port = item.port.map(|port| format!(" {port}/{}", item.protocol)).unwrap_or_default();
-    format!("{}{port} {} [{}]", name.unwrap_or_default(), uncovered_reason(item.reason), item.id)
+    format!(
+        "{}{port} {} [{}]",
+        name.unwrap_or_default(),
+        uncovered_reason(item.reason),
+        shown_id(object, item)
+    )
 }
 
 /// Counts recorded connections that would be denied, and how many of them are listed as uncovered.
@@ -93,17 +101,18 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
         _ if known == count => format!("{message}, all of them listed as uncovered"),
         _ => format!("{message}, {known} of them listed as uncovered"),
     };
-    let accepted =
-        denied.iter().map(|(traffic, _)| Some((traffic, find_accepted(input.object, traffic)?)));
-    let accepted: Vec<Option<(&&DeniedTraffic, &str)>> = accepted.collect();
-    if accepted.iter().all(Option::is_some) {
-        let accepted = accepted.iter().flatten();
-        let details =
-            accepted.map(|(traffic, id)| format!("{} [{id}]", connection(traffic))).collect();
+    let open: Vec<_> = denied
+        .iter()
+        .filter(|(traffic, _)| !is_kept_blocked(input.kept_blocked, input.object, traffic))
+        .collect();
+    if open.is_empty() {
+        let line = |traffic| {
+            format!("{} [{}]", connection(traffic), key_of_denied(input.object, traffic).id())
+        };
+        let details = denied.iter().map(|(traffic, _)| line(traffic)).collect();
         return Check { details, ..item(CheckName::Traffic, CheckResult::Accepted, message) };
     }
-    let mut known = denied.iter().zip(&accepted);
-    let hint = if known.all(|((_, item), accepted)| item.is_some() || accepted.is_some()) {
+    let hint = if open.iter().all(|(_, item)| item.is_some()) {
         "allow what is listed as uncovered, or keep it blocked".into()
     } else {
         let key = input.object.key();
@@ -117,8 +126,7 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
     let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
     let namespace = input.object.key().namespace;
-    let open = denied.iter().zip(&accepted).filter(|(_, accepted)| accepted.is_none());
-    let details = first_details(open.map(|((traffic, _), _)| connection(traffic)).collect());
+    let details = first_details(open.iter().map(|(traffic, _)| connection(traffic)).collect());
     if names.is_empty() {
         return Check { details, ..failure(CheckName::Traffic, message, hint) };
     }
@@ -158,16 +166,19 @@ fn not_recorded(object: &Resource) -> Check {
     failure(CheckName::Traffic, message, hint)
 }
 
-/// The id of the accepted uncovered item or the acknowledged violation that lists the connection.
-pub fn find_accepted<'a>(object: &'a Resource, denied: &DeniedTraffic) -> Option<&'a str> {
-    let item = find_uncovered(object.uncovered(), denied).filter(|item| item.accepted);
-    if let Some(item) = item {
-        return Some(&item.id);
-    }
-    let status = object.as_policy()?.status.as_ref()?;
-    let id = to_violation(denied, Mode::Protect)?.id;
-    let mut acknowledged = status.acknowledged_violations.iter().map(|entry| &entry.violation);
-    acknowledged.find(|violation| violation.id == id).map(|violation| violation.id.as_str())
+/// Whether a person has decided that what `object` denies stays blocked.
+pub fn is_kept_blocked(all: &KeptBlocked, object: &Resource, denied: &DeniedTraffic) -> bool {
+    find_uncovered(object.uncovered(), denied).is_some_and(|item| item.accepted)
+        || all.contains(&key_of_denied(object, denied))
+}
+
+/// The connection of what `object` denies. Its status may know more about the peer than the edge.
+pub fn key_of_denied(object: &Resource, denied: &DeniedTraffic) -> ConnectionKey {
+    let Some(new) = to_violation(denied, Mode::Protect) else {
+        return ConnectionKey::of_edge(&denied.edge);
+    };
+    let listed = object.listed_violations().find(|known| known.id == new.id);
+    ConnectionKey::of_violation(object, listed.unwrap_or(&new))
 }
 
 /// The uncovered item that lists the connection.

@@ -8,10 +8,11 @@ use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
+use netenf_proposals::connection::ConnectionKey;
 use netenf_proposals::text::{Advice, times};
 
 use super::cluster::warning;
-use super::expected::{ConnectionKey, key_of};
+
 use super::stale::is_peer;
 use super::{Check, CheckName};
 use crate::query::qualified_name;
@@ -83,8 +84,7 @@ impl<'a> RecordedEnds<'a> {
             if policy.allows(*direction, &self.endpoint(peer), transport) {
                 return None;
             }
-            let ConnectionKey { client, server, transport: (protocol, port) } = key_of(edge);
-            Some(format!("{client} -> {server} {port}/{}, {}", protocol.name(), times(edge.count)))
+            Some(format!("{}, {}", ConnectionKey::of_edge(edge), times(edge.count)))
         });
         let message = "connections of unknown pods, denied if these are its own";
         let check = warning(CheckName::Unattributed, message, details.collect())?;

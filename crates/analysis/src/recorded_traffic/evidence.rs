@@ -15,7 +15,7 @@ use netenf_objects::Index;
 use netenf_objects::time::observation_time;
 use netenf_policy::{Endpoint, Labels, PodEndpoint};
 use netenf_proposals::gap::outage;
-use netenf_proposals::lifecycle::peer::violation_peer;
+use netenf_proposals::lifecycle::peer::{subject, violation_peer};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
@@ -300,17 +300,6 @@ fn entries(object: &Resource) -> impl Iterator<Item = StatusEntry<'_>> {
 fn selectors(object: &Resource) -> impl Iterator<Item = (Workload, &LabelSelector)> {
     let peers = entries(object).filter_map(|entry| workload(entry.peer).zip(entry.selector));
     peers.chain(workload(&subject(object)).zip(object.selector()))
-}
-
-/// The workload that an object is for, as a peer.
-pub fn subject(object: &Resource) -> PeerRef {
-    let target = object.target_ref();
-    PeerRef {
-        kind: target.map(|target| target.workload_kind().to_owned()),
-        namespace: Some(object.key().namespace),
-        name: target.map(|target| target.name.clone()),
-        ..PeerRef::default()
-    }
 }
 
 /// An endpoint without what only one side knows about it.

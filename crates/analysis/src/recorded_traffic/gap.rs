@@ -38,6 +38,8 @@ pub enum GapCause {
     Damaged,
     /// It had no room.
     Full,
+    /// One client called too many ports of one server. They are one question, which the others show.
+    Scan,
 }
 
 impl TableGap {
@@ -51,11 +53,11 @@ impl TableGap {
         self.until.and_then(api_time).is_none_or(|until| until.0.as_second() >= second)
     }
 
-    /// Whether the agent has lost connections. Otherwise the installation keeps or shows no table.
+    /// Whether the agent has lost connections that no question stands for.
     pub fn is_loss(&self) -> bool {
         match self.cause {
             GapCause::Deleted | GapCause::Damaged | GapCause::Full => true,
-            GapCause::Missing | GapCause::Unreadable(_) => false,
+            GapCause::Missing | GapCause::Unreadable(_) | GapCause::Scan => false,
         }
     }
 
@@ -78,6 +80,7 @@ impl fmt::Display for TableGap {
             GapCause::Unreadable(reason) => write!(formatter, "cannot be read ({reason})"),
             GapCause::Deleted => write!(formatter, "{verb} deleted"),
             GapCause::Damaged => write!(formatter, "{verb} damaged"),
+            GapCause::Scan => write!(formatter, "has only a part of a scan"),
             GapCause::Full => write!(formatter, "{verb} full"),
         }?;
         let named = self.ports.iter().take(MAX_PORTS);

@@ -86,7 +86,8 @@ impl SavedTable {
         }
     }
 
-    /// Removes the passed connections `edges`, unless they were made again. Returns whether it had any.
+    /// Removes the passed connections `edges`, unless they were made over ten minutes later.
+    /// Returns whether it had any.
     pub fn forget(&mut self, edges: &[ObservedEdge], now: Timestamp) -> bool {
         let mut last_uses = BTreeMap::new();
         for edge in edges {
@@ -175,7 +176,8 @@ impl SavedTable {
         let oldest = shifted(row.edge.last, -RETENTION);
         while let Some(full) = quotas.exceeded_by(&row) {
             if !quotas.start_expiry(full) {
-                return self.leave_out(&row);
+                let is_scan = matches!(full, Quota::Ports { .. });
+                return self.leave_out(&row, if is_scan { GapCause::Scan } else { GapCause::Full });
             }
             let is_expired = |row: &Row| row.edge.last < oldest && full.includes(row);
             for (_, expired) in self.rows.extract_if(.., |_, row| is_expired(row)) {
@@ -186,10 +188,10 @@ impl SavedTable {
         self.rows.insert(row.key(), row);
     }
 
-    fn leave_out(&mut self, Row { edge, .. }: &Row) {
+    fn leave_out(&mut self, Row { edge, .. }: &Row, cause: GapCause) {
         let port = (edge.port, netenf_proposals::render::protocol(edge.protocol));
         let (since, until) = (edge.first, edge.last.or(Some(self.period().1)));
-        self.add_gap(TableGap { cause: GapCause::Full, since, until, ports: [port].into() });
+        self.add_gap(TableGap { cause, since, until, ports: [port].into() });
     }
 }
 

@@ -12,9 +12,9 @@ use netenf_policy::{
     Action, DecisionReason, Direction, Entity, ExplainedDecision, Layer, Peer, PodSet,
     PolicyObject, Protocol, Rule, Transport, TransportSet, WrittenAs,
 };
-use netenf_proposals::lifecycle::peer::is_listed_peer;
-use netenf_proposals::render;
-use netenf_proposals::text::Subcommand;
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+use netenf_proposals::text::{Place, Subcommand};
+use netenf_workflow::allow_between;
 
 use super::Audit;
 use crate::cluster::{Cluster, Compiled};
@@ -41,12 +41,14 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(address).collect();
     let used: BTreeSet<_> =
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(setting).collect();
+    let kept_blocked =
+        KeptBlocked::of(cluster.members.iter().flat_map(|member| member.resources.iter().copied()));
     let mut reported = BTreeSet::new();
     for link in links.iter().filter(|link| link.verdict.is_denied()) {
         // Lookups have a check of their own, and violations a command.
         if !is_cluster_lookup(&link.edge)
             && link.violations.is_empty()
-            && !is_blocked_on_purpose(cluster, link)
+            && !kept_blocked.contains(&ConnectionKey::of_edge(&link.edge))
             && !audit
                 .misnumbered
                 .iter()
@@ -79,25 +81,6 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         ));
     }
     unseen::check(audit, &reported);
-}
-
-/// Whether a person has decided at one of its ends that the connection stays blocked.
-fn is_blocked_on_purpose(cluster: &Cluster<'_>, link: &Link<'_>) -> bool {
-    let edge = &*link.edge;
-    let transport = (render::protocol(edge.protocol), Some(edge.port));
-    Direction::BOTH.into_iter().any(|direction| {
-        let (own, _) = direction.subject_and_peer(link.members[0], link.members[1]);
-        let (_, peer) = direction.subject_and_peer(&edge.source.peer, &edge.destination.peer);
-        let objects = own.into_iter().flat_map(|own| &cluster.members[own].resources);
-        let mut items = objects
-            .filter(|object| object.direction().map(render::learned_direction) == Some(direction))
-            .flat_map(|object| object.uncovered());
-        items.any(|item| {
-            item.accepted
-                && (item.protocol, item.port) == transport
-                && is_listed_peer(&item.peer, &render::peer(peer))
-        })
-    })
 }
 
 type Reported = BTreeSet<Denied>;
@@ -200,8 +183,9 @@ fn check_link(
     let mut fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
     if object.written_as() == WrittenAs::Netenf && link.members.iter().all(Option::is_some) {
         // Nobody keeps such a policy in a file.
-        let words = ["--from", &client, "--to", &format!("{server}:{}", connection.ports)];
-        let command = command(Subcommand::Allow, &words, &[&cluster.input.store_flags]);
+        let command = allow_between(&client, &server, &connection.ports)
+            .with(&cluster.input.store_flags)
+            .line(&Place::default());
         fix = format!("{fix}, with {command}");
     }
     let finding = audit.add(

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::{PeerRef, RuleEvidence, WorkloadNetworkPolicyStatus};
+use netenf_api::{PeerRef, RuleEvidence};
 use netenf_objects::time::{earlier, later};
 
 use super::allow_scope::NewPeer;
 use super::candidate::{self, Candidate};
+use super::decisions::remove_violation;
 use super::peer::{address_blocks, is_same_peer, seen_note};
 use super::resource::Resource;
 use crate::backend::extended;
@@ -44,22 +45,23 @@ pub(super) fn remove_allowed(
         let Candidate { id, peer, count, first, last, .. } = entry;
         removed.push(RemovedEntry { id, allowed_by, peer, count, first, last });
     }
-    let is_removed = |id: &str| removed.iter().any(|entry| entry.id == id);
-    object.uncovered_mut().retain(|entry| !is_removed(&entry.id));
-    if let Resource::Policy(policy) = object
-        && let Some(status) = &mut Arc::make_mut(policy).status
-    {
-        remove_violations(status, is_removed);
+    for entry in &removed {
+        object.remove_entry(&entry.id);
     }
     removed
 }
 
-fn remove_violations(status: &mut WorkloadNetworkPolicyStatus, is_removed: impl Fn(&str) -> bool) {
-    let before = status.violations.len();
-    status.violations.retain(|violation| !is_removed(&violation.id));
-    status.acknowledged_violations.retain(|entry| !is_removed(&entry.violation.id));
-    let removed = i64::try_from(before - status.violations.len()).unwrap_or(i64::MAX);
-    status.active_violation_count = (status.active_violation_count - removed).max(0);
+impl Resource {
+    /// Removes the uncovered item or the violation with this ID.
+    pub fn remove_entry(&mut self, id: &str) {
+        self.uncovered_mut().retain(|item| item.id != id);
+        if let Self::Policy(policy) = self
+            && let Some(status) = &mut Arc::make_mut(policy).status
+        {
+            remove_violation(status, id);
+        }
+        self.recount();
+    }
 }
 
 /// The position of the new peer that allows all of the entry.

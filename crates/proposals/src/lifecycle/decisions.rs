@@ -185,7 +185,10 @@ impl Decisions {
 }
 
 /// Removes a violation, whether it is active or acknowledged.
-fn remove_violation(status: &mut WorkloadNetworkPolicyStatus, id: &str) -> Option<Violation> {
+pub(super) fn remove_violation(
+    status: &mut WorkloadNetworkPolicyStatus,
+    id: &str,
+) -> Option<Violation> {
     if let Some(position) = status.violations.iter().position(|known| known.id == id) {
         status.active_violation_count = (status.active_violation_count - 1).max(0);
         return Some(status.violations.remove(position));

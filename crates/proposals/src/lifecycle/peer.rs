@@ -7,6 +7,7 @@ use netenf_api::{Direction, PeerRef, Provenance, RuleEvidence, Violation};
 use netenf_learn::Note;
 use netenf_learn::PeerType;
 
+use super::resource::Resource;
 use crate::backend::extended;
 
 /// The peer of the policy's workload in a violation.
@@ -85,8 +86,18 @@ pub fn is_added_for_network(rule: &RuleEvidence, network: &PeerRef) -> bool {
         && is_for_peer(rule, network)
 }
 
+/// Whether a person added the rule for the addresses of this domain name.
+pub fn is_added_for_name(rule: &RuleEvidence, name: &str) -> bool {
+    let peer = PeerRef {
+        kind: Some("External".to_owned()),
+        names: vec![name.to_owned()],
+        ..PeerRef::default()
+    };
+    rule.provenance == Provenance::Manual && !rule.refused && is_for_peer(rule, &peer)
+}
+
 /// Whether the rule names the peer, or was added for it.
-pub(crate) fn is_for_peer(rule: &RuleEvidence, peer: &PeerRef) -> bool {
+pub fn is_for_peer(rule: &RuleEvidence, peer: &PeerRef) -> bool {
     is_same_peer(&rule.peer, peer) || Note::Seen(&seen_name(peer)).is_among(&rule.notes)
 }
 
@@ -131,4 +142,15 @@ pub(super) fn display_name(peer: &PeerRef) -> String {
 fn block(text: &str) -> Option<IpNet> {
     let address = text.parse::<IpAddr>().map(|address| IpNet::from(address.to_canonical()));
     address.or_else(|_| text.parse::<IpNet>().map(|net| net.trunc())).ok()
+}
+
+/// The workload that an object is for, as a peer.
+pub fn subject(object: &Resource) -> PeerRef {
+    let target = object.target_ref();
+    PeerRef {
+        kind: target.map(|target| target.workload_kind().to_owned()),
+        namespace: Some(object.key().namespace),
+        name: target.map(|target| target.name.clone()),
+        ..PeerRef::default()
+    }
 }

@@ -5,9 +5,9 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use netenf_api::{PeerRef, Provenance, RuleEvidence, Suggestion, UncoveredPeer, UncoveredReason};
-use netenf_learn::PeerType;
 use netenf_learn::proposal::{LimitKind, Proposal, RulePeer};
 use netenf_learn::wording::pluralize;
+use netenf_learn::{Direction, PeerType};
 use netenf_policy::Endpoint;
 
 use netenf_objects::time::{earlier, later};
@@ -109,7 +109,7 @@ fn add(known: &mut RuleEvidence, fresh: RuleEvidence) {
 pub(super) fn merge_uncovered(
     known: Vec<UncoveredPeer>,
     fresh: Vec<UncoveredPeer>,
-    identity: &str,
+    learned: &Proposal,
     limit: usize,
 ) -> (Vec<UncoveredPeer>, Option<String>) {
     let mut merged = known;
@@ -124,12 +124,21 @@ pub(super) fn merge_uncovered(
         (item.reason != UncoveredReason::Truncated, Reverse(item.count), item.id.clone())
     });
     let free = limit.saturating_sub(merged.len()).min(new.len());
-    let over = new.split_off(free);
+    let mut over = new.split_off(free);
     merged.extend(new);
     render::fold_forwarded(&mut merged);
     let message = (!over.is_empty()).then(|| LimitKind::Uncovered.message(over.len(), limit));
+    if learned.direction == Direction::Ingress {
+        // The outside clients of a port are one question, and the stored connections have the others.
+        let is_outside = |item: &UncoveredPeer| item.reason == UncoveredReason::External;
+        let port = |item: &UncoveredPeer| (item.port, item.protocol);
+        over.retain(|item| {
+            !is_outside(item)
+                || !merged.iter().any(|listed| is_outside(listed) && port(listed) == port(item))
+        });
+    }
     if !over.is_empty() {
-        let item = unlisted(over, identity);
+        let item = unlisted(over, &render::identity(learned));
         match merged.iter_mut().find(|one| is_item_of(one, &item)) {
             Some(one) => add_item(one, item),
             None => merged.push(item),
@@ -194,10 +203,13 @@ pub(super) fn remove_allowed(
     uncovered: &mut Vec<UncoveredPeer>,
 ) -> Vec<UncoveredPeer> {
     let is_added = |item: &UncoveredPeer| {
-        rules.iter().any(|rule| {
-            (rule.port, rule.protocol) == (item.port, item.protocol)
-                && is_added_for_network(rule, &item.peer)
-        })
+        // A person may allow some outside clients of a port, and keep the others blocked.
+        let is_for_others = item.accepted && item.reason == UncoveredReason::NodePort;
+        !is_for_others
+            && rules.iter().any(|rule| {
+                (rule.port, rule.protocol) == (item.port, item.protocol)
+                    && is_added_for_network(rule, &item.peer)
+            })
     };
     // Manifests say that DNS or the API server is needed, and learning finds out where they are.
     let is_found = |item: &UncoveredPeer| {

@@ -143,11 +143,6 @@ impl Command {
         Self { namespaces: Some(Namespaces::All), ..self }
     }
 
-    /// Whether it has this argument.
-    pub fn has(&self, argument: &str) -> bool {
-        self.arguments.iter().any(|word| word == argument)
-    }
-
     /// The words after the program's name.
     pub fn words<'a>(&'a self, place: &'a Place) -> Vec<&'a str> {
         let (name, access) = self.verb.name_and_access();

@@ -10,6 +10,7 @@ use netenf_policy::ExtendedTarget;
 use crate::advice;
 use crate::backend::extended;
 use crate::backend::network_policy::host_namespace;
+use crate::connection::{Opening, shown_id};
 use crate::convert::port_protocol;
 use crate::lifecycle::Resource;
 use crate::lifecycle::peer::{address_blocks, has_pods};
@@ -25,6 +26,8 @@ pub struct NextStep {
     pub advice: String,
     /// The command.
     pub command: Command,
+    /// What the command opens.
+    pub opening: Opening,
     /// Whether the object alone has all that a rule for the item needs.
     pub can_allow: bool,
     /// Whether a rule for a network can allow the item.
@@ -34,24 +37,37 @@ pub struct NextStep {
 impl NextStep {
     /// The step for an item of `object`.
     pub fn of(object: &Resource, item: &UncoveredPeer) -> Self {
+        Self::with_id(object, item, &shown_id(object, item))
+    }
+
+    /// The same, with this ID in its command.
+    pub fn with_id(object: &Resource, item: &UncoveredPeer, id: &str) -> Self {
         let is_client_of_node_port = item.reason == UncoveredReason::NodePort
             && object.direction() == Some(Direction::Egress);
         let takes_networks = object.capabilities().peers == PeerKind::Network
             && item.port.is_some()
             && port_protocol(item.protocol).is_some()
             && !is_client_of_node_port;
-        let allow = |advice: &str, flags: &[&str]| Self {
-            advice: advice.to_owned(),
-            command: Subcommand::Allow.with([&item.id]).with(flags),
-            can_allow: flags.is_empty(),
-            takes_networks,
+        let allow_by = |advice: &str, opening: Opening| {
+            let flags = opening.flags().unwrap_or_default();
+            let command = Subcommand::Allow.with([id]).with(flags);
+            Self {
+                advice: advice.to_owned(),
+                command,
+                opening,
+                can_allow: flags.is_empty(),
+                takes_networks,
+            }
         };
+        let allow = |advice: &str| allow_by(advice, Opening::Narrowest);
         if let Some(change) = required_change(object, item) {
             let key = object.key();
+            let advice = format!("{change}. To protect without a rule for it");
             return Self {
-                advice: format!("{change}. To protect without a rule for it"),
+                opening: Opening::Impossible(advice.clone()),
+                advice,
                 command: Subcommand::Promote
-                    .with([&key.name, "--protect", "--deny-uncovered", &item.id])
+                    .with([&key.name, "--protect", "--deny-uncovered", id])
                     .in_namespace(&key.namespace),
                 can_allow: false,
                 takes_networks,
@@ -60,10 +76,10 @@ impl NextStep {
         let peer = &item.peer;
         if object.capabilities().peers == PeerKind::Identity {
             return match peer.identity {
-                Some(_) => allow("if it is needed, allow its mesh identity", &[]),
-                None => allow(
+                Some(_) => allow("if it is needed, allow its mesh identity"),
+                None => allow_by(
                     "add the caller to the mesh, or open the port to every caller",
-                    &["--any"],
+                    Opening::AnyCaller,
                 ),
             };
         }
@@ -71,11 +87,12 @@ impl NextStep {
             return match object.direction() {
                 Some(Direction::Egress) => Self {
                     can_allow: false,
-                    ..allow("allow the node port and the pods behind it", &[])
+                    ..allow_by("allow the node port and the pods behind it", Opening::AnyAddress)
                 },
-                Some(Direction::Ingress) | None => {
-                    allow("a node port hides its clients, so open the port to everyone", &[])
-                }
+                Some(Direction::Ingress) | None => allow_by(
+                    "a node port hides its clients, so open the port to everyone",
+                    Opening::Port,
+                ),
             };
         }
         let condition = match item.reason {
@@ -83,42 +100,33 @@ impl NextStep {
             _ => "if it is needed",
         };
         if item.extended_peer.as_ref().is_some_and(|offered| offered.domain_name.is_some()) {
-            let by_name = allow(&format!("{condition}, allow it by its name"), &["--name"]);
-            return Self { can_allow: true, ..by_name };
+            let step = allow_by(&format!("{condition}, allow it by its name"), Opening::Name);
+            return Self { command: step.command.with(["--name"]), ..step };
         }
         let offered = item.extended_peer.as_ref().and_then(extended_target);
         if let Some(target) = offered.or_else(|| extended::of_rule(peer, item.selector.as_ref())) {
-            return allow(&format!("{condition}, allow {}", opened_peers(&target)), &[]);
+            let opening =
+                if target == ExtendedTarget::Nodes { Opening::Nodes } else { Opening::Narrowest };
+            return allow_by(&format!("{condition}, allow {}", opened_peers(&target)), opening);
         }
         if let Some(namespace) = host_namespace(peer, item.selector.as_ref()) {
-            return allow(
-                &format!("{condition}, allow all nodes by the namespace {namespace}"),
-                &[],
-            );
+            return allow(&format!("{condition}, allow all nodes by the namespace {namespace}"));
         }
         if has_pods(peer) {
-            return Self {
-                can_allow: item.selector.is_some(),
-                ..allow(pods_advice(item.reason), &[])
-            };
+            return Self { can_allow: item.selector.is_some(), ..allow(pods_advice(item.reason)) };
         }
         if PeerType::from(&peer.kind) != PeerType::Network && !address_blocks(peer).is_empty() {
-            return allow(address_advice(item.reason), &[]);
+            return allow(address_advice(item.reason));
         }
         match (PeerType::from(&peer.kind), peer.name.as_deref()) {
             (PeerType::Network, Some("pub")) => {
-                allow("the source hides the address, so allow all public ones", &["--any"])
+                allow_by("the source hides the address, so allow all public ones", Opening::Any)
             }
-            _ => allow(
+            _ => allow_by(
                 "its address is not known, so allow the network that it is in",
-                &["--cidr", "NETWORK"],
+                Opening::Network,
             ),
         }
-    }
-
-    /// Whether it allows the item by its domain name.
-    pub fn is_by_name(&self) -> bool {
-        self.command.has("--name")
     }
 }
 

@@ -3,8 +3,8 @@
 use netenf_api::Violation;
 use netenf_learn::wording::list_some;
 
-use super::{peer, port_name};
 use crate::advice;
+use crate::connection::ConnectionKey;
 use crate::text::{Advice, Subcommand};
 
 /// What a person can do about unexpected denials.
@@ -23,17 +23,14 @@ pub fn describe_unexpected_denials<'a>(
     violations: impl IntoIterator<Item = &'a Violation>,
 ) -> Option<String> {
     let unexpected = violations.into_iter().filter(|violation| violation.is_unexpected());
-    let lines = unexpected.map(|Violation { id, source, dest, dst_port, protocol, .. }| {
-        format!(
-            "{} -> {} {} [{id}]",
-            peer(source),
-            peer(dest),
-            port_name(*dst_port, None, *protocol)
-        )
+    let lines = unexpected.map(|violation| {
+        let key = ConnectionKey::of_denial(violation);
+        format!("{key} [{}]", key.id())
     });
     let mut lines: Vec<String> = lines.collect();
     // The order of violations changes with their times.
     lines.sort();
+    lines.dedup();
     (!lines.is_empty())
         .then(|| format!("the enforcer denied what a rule allows: {}", list_some(lines, 3)))
 }

@@ -35,6 +35,7 @@ fn outcome(
         proposal,
         policy,
         violations: Vec::new(),
+        successes: &crate::Successes::default(),
         learning: Learning { learned: fresh, limits: Limits::default(), last_observation: last },
     })
 }
@@ -87,6 +88,7 @@ fn records_violations_in_the_status() {
         proposal: None,
         policy: Some(&policy),
         violations: denied.clone(),
+        successes: &crate::Successes::default(),
         learning: Learning {
             learned: Some(&fresh),
             limits: Limits::default(),

@@ -95,15 +95,15 @@ fn ignores_deleted_policies_and_those_without_violations() {
     let mut policy = violated(Backend::Kubernetes);
     policy.spec.kubernetes.as_mut().unwrap().ingress = serde_json::from_value(json!([{}])).unwrap();
     policy.metadata.deletion_timestamp = Some(crate::sample::now());
-    assert_eq!(clear_allowed_violations(&policy, &index()), []);
+    assert_eq!(clear(&policy), []);
     policy.metadata.deletion_timestamp = None;
     policy.status = None;
-    assert_eq!(clear_allowed_violations(&policy, &index()), []);
+    assert_eq!(clear(&policy), []);
 }
 
 #[track_caller]
 fn check(policy: &WorkloadNetworkPolicy, expected: &[&str]) {
-    let steps = clear_allowed_violations(policy, &index());
+    let steps = clear(policy);
     if expected.is_empty() {
         assert_eq!(steps, []);
         return;
@@ -125,5 +125,10 @@ fn check(policy: &WorkloadNetworkPolicy, expected: &[&str]) {
     gone.retain(|id| !left.contains(id));
     assert_eq!(gone, expected);
     assert_eq!(described(&steps[1..]), ["Normal ViolationsCleared"]);
-    assert_eq!(clear_allowed_violations(cleared, &index()), [], "once is enough");
+    assert_eq!(clear(cleared), [], "once is enough");
+}
+
+fn clear(policy: &WorkloadNetworkPolicy) -> Vec<Step> {
+    let state = ViolationState { policy, successors: &[], successes: &Successes::default() };
+    clear_allowed_violations(state, &index())
 }

@@ -88,7 +88,7 @@ impl Violations {
         for violation in policy.violations() {
             if Some(violation.last_seen.0) > self.cleared_at {
                 let connection = ConnectionKey::of_violation(policy, violation);
-                let ends = (connection.client.clone(), connection.server.clone());
+                let ends = (connection.client.to_string(), connection.server.to_string());
                 let known = &mut self.by_ends.entry(ends.clone()).or_default().violations;
                 known.insert((policy.key(), violation.id.clone()), (connection, violation.clone()));
                 changed.insert(ends);
@@ -102,7 +102,7 @@ impl Violations {
         for violation in policy.violations() {
             let ConnectionKey { client, server, .. } =
                 ConnectionKey::of_violation(policy, violation);
-            let ends = (client, server);
+            let ends = (client.to_string(), server.to_string());
             if let Some(between) = self.by_ends.get_mut(&ends) {
                 between.violations.remove(&(key.clone(), violation.id.clone()));
                 changed.insert(ends);

@@ -5,7 +5,7 @@ use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::text::{Advice, NextStep, Subcommand, uncovered_reason};
-use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection};
+use netenf_workflow::{ConnectionGroup, ConnectionKey, Opening, group_by_connection};
 
 use super::{Cell, Item, Row, detail, peer_name, port_name, port_range, rule};
 use crate::line::Tone;
@@ -72,20 +72,19 @@ pub(super) fn row(object: &Resource, connection: &Connection<'_>) -> Row {
 
 impl Ways {
     fn of(object: &Resource, connection: &Connection<'_>) -> Self {
-        let item = UncoveredPeer { id: connection.id.clone(), ..shown_item(connection).clone() };
+        let item = shown_item(connection);
         if connection.is_scan() {
-            let block = Subcommand::Ack.with([&item.id, "--reason", "scan"]);
+            let block = Subcommand::Ack.with([&connection.id, "--reason", "scan"]);
             let advice = advice![
                 "allow each needed port with --from and --to. To keep the others blocked: ",
                 block
             ];
             return Self { advice: (!item.accepted).then_some(advice), ..Self::default() };
         }
-        let step = NextStep::of(object, &item);
-        let needs_flag = ["--deny-uncovered", "--any", "--cidr"].map(|flag| step.command.has(flag));
+        let step = NextStep::of(object, item);
         Self {
-            is_allowable: !needs_flag.contains(&true),
-            is_by_name: step.is_by_name(),
+            is_allowable: step.opening.flags() == Some(&[]),
+            is_by_name: step.opening == Opening::Name,
             takes_networks: step.takes_networks,
             advice: (!item.accepted).then(|| step.into()),
         }

@@ -7,12 +7,13 @@ use jiff::Timestamp as Time;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use netenf_api::violation::MAX_VIOLATIONS;
 use netenf_api::{
-    AcknowledgedViolation, DecidingPolicy, Mode, Tier, Violation, ViolationReason,
+    AcknowledgedViolation, DecidingPolicy, Mode, Tier, UncoveredPeer, Violation, ViolationReason,
     WorkloadNetworkPolicy, WorkloadNetworkPolicyStatus,
 };
 use netenf_learn as learn;
 use netenf_learn::Note;
 use netenf_learn::proposal::Peer;
+use netenf_proposals::connection::{End, is_hidden};
 use netenf_proposals::lifecycle::peer::{is_listed_peer, violation_peer};
 use netenf_proposals::render;
 
@@ -96,6 +97,10 @@ pub fn record_violations(policy: &mut WorkloadNetworkPolicy, violations: Vec<Vio
     let status = policy.status.get_or_insert_default();
     for mut violation in violations {
         status.violation_count = status.violation_count.saturating_add(violation.count);
+        if let Some(item) = blocked_world(status, &violation) {
+            item.count = item.count.saturating_add(violation.count);
+            continue;
+        }
         if violation.is_unexpected() {
             // Who corrects a rule must learn that it still does not work.
             status.acknowledged_violations.retain(|entry| {
@@ -133,8 +138,7 @@ pub fn record_violations(policy: &mut WorkloadNetworkPolicy, violations: Vec<Vio
         }
     }
     status.violations = merge_violations(mem::take(&mut status.violations));
-    let over = status.violations.len().saturating_sub(MAX_VIOLATIONS);
-    status.violations.truncate(MAX_VIOLATIONS);
+    let over = limit_violations(&mut status.violations, MAX_VIOLATIONS);
     if over > 0 {
         let over = i64::try_from(over).unwrap_or(i64::MAX);
         *status.violations_truncated.get_or_insert(0) += over;
@@ -172,6 +176,42 @@ pub fn merge_violations(violations: Vec<Violation>) -> Vec<Violation> {
     }
     merged.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
     merged
+}
+
+/// Removes the last of the sorted violations over `limit`, and returns their number. Outside clients go
+/// first, so that they do not displace the workloads.
+pub fn limit_violations(violations: &mut Vec<Violation>, limit: usize) -> usize {
+    let over = violations.len().saturating_sub(limit);
+    if over > 0 {
+        violations.sort_by_cached_key(|violation| {
+            // Evaluating the stored connections would not find these again.
+            let is_only_record = violation.is_unexpected()
+                || violation.dst_port.is_none()
+                || is_hidden(violation_peer(violation));
+            (!is_only_record, is_of_outside_client(violation))
+        });
+        violations.truncate(limit);
+        violations.sort_by(|left, right| left.sort_key().cmp(&right.sort_key()));
+    }
+    over
+}
+
+fn is_of_outside_client(violation: &Violation) -> bool {
+    !violation.is_unexpected() && matches!(End::client(&violation.source), End::Outside(_))
+}
+
+/// The item by which `ack` keeps all outside clients of the violation's port blocked.
+fn blocked_world<'a>(
+    status: &'a mut WorkloadNetworkPolicyStatus,
+    violation: &Violation,
+) -> Option<&'a mut UncoveredPeer> {
+    status.uncovered.iter_mut().find(|item| {
+        item.accepted
+            && (item.protocol, item.port) == (violation.protocol, violation.dst_port)
+            && End::client(&item.peer) == End::World
+            && is_of_outside_client(violation)
+            && Note::all(&item.notes).any(|note| matches!(note, Note::Blocked(_)))
+    })
 }
 
 /// The reason that a person gave for keeping the connection of a new violation blocked.

@@ -76,7 +76,7 @@ const TO_ALL: &str = "[{to: [{podSelector: {}}]}]";
 #[rstest]
 #[case::nothing("", "web", TO_NODE, &[])]
 #[case::cilium(CILIUM, "web", TO_NODE, &["addresses: the egress rule for 192.168.7.0/24 does not match the nodes in it (1); \
-    the API server [u1]: if it is needed, allow the API server: kubectl netenf allow u1"])]
+    the API server [c6ea5fca6]: if it is needed, allow the API server: kubectl netenf allow c6ea5fca6"])]
 #[case::peer_on_the_hosts_network("", "web", TO_AGENT, &["host-network: the egress rule for shop/deployment/agent does not match it: allow its nodes"])]
 #[case::subject_on_the_hosts_network("", "agent", TO_DB, &["host-network: the policy does not apply to shop/deployment/agent"])]
 #[case::some_on_the_hosts_network("", "web", TO_ALL, &[])]

@@ -111,6 +111,7 @@ fn check_with_resolvers(objects: &str, resolvers: &str, rule: &str) -> Check {
         resolvers.split_whitespace().map(|address| address.parse().unwrap()).collect(),
     );
     check(&PreflightInput {
+        kept_blocked: &netenf_proposals::connection::KeptBlocked::default(),
         object: &object.into(),
         recorded: &RecordedTime::default(),
         denied: None,

@@ -5,11 +5,13 @@ use std::collections::HashSet;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
-use netenf_proposals::lifecycle::Stored;
+use netenf_proposals::connection::{ConnectionKey, End};
+use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_name, subject};
+use netenf_proposals::lifecycle::{Resource, Stored};
 
 use super::KnownConnections;
 use crate::evaluator::connection::sidecar::{ControlPlane, ControlPlanes};
-use crate::preflight::expected::{self, Cause, ConnectionKey, ExpectedConnection, Party};
+use crate::preflight::expected::{self, Cause, ExpectedConnection, Party};
 
 /// All expected connections. Of several with the same key, the first has the most certain cause.
 pub(super) fn expected_connections(
@@ -35,7 +37,8 @@ pub(super) fn expected_connections(
     for client in index.top_workloads().filter_map(|workload| Party::of_workload(index, workload)) {
         all.extend(control_planes.needed_by_any(&client.endpoints).into_iter().filter_map(
             |ControlPlane { name, endpoints, port }| {
-                let (client, server) = (client.clone(), Party::new(name.to_owned(), endpoints)?);
+                let (client, server) =
+                    (client.clone(), Party::new(End::Other(name.to_owned()), endpoints)?);
                 let transport = (Protocol::Tcp, port);
                 Some(ExpectedConnection {
                     client,
@@ -65,6 +68,28 @@ fn keys_by_host(edge: &ObservedEdge) -> Vec<ConnectionKey> {
     }
     let addresses = server.address.iter().chain(&server.addresses).map(ToString::to_string);
     let hosts = server.names.iter().map(ToString::to_string).chain(addresses);
-    let key = expected::key_of(edge);
-    hosts.map(|host| ConnectionKey { server: format!("external/{host}"), ..key.clone() }).collect()
+    let key = ConnectionKey::of_edge(edge);
+    hosts.map(|host| ConnectionKey { server: End::Outside(host), ..key.clone() }).collect()
+}
+
+/// Whether a person has said at which addresses a declared name is. No object shows them.
+pub(super) fn is_answered_by_addresses(
+    connection: &ExpectedConnection,
+    policies: &[&Resource],
+) -> bool {
+    let ConnectionKey { client, server: End::Outside(name), port, protocol } = connection.key()
+    else {
+        return false;
+    };
+    policies.iter().any(|policy| {
+        let rules = policy.evidence().iter().filter(|rule| {
+            (rule.port, rule.protocol) == (port, protocol) && is_added_for_name(rule, &name)
+        });
+        // Somebody may have removed the rule by hand.
+        let is_written = |block| {
+            policy.translate().is_some_and(|(model, _)| model.blocks().any(|own| own == block))
+        };
+        rules.flat_map(|rule| address_blocks(&rule.peer)).any(is_written)
+            && End::client(&subject(policy)) == client
+    })
 }

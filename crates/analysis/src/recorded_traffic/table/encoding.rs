@@ -87,7 +87,7 @@ impl SavedTable {
             let mut rows: Vec<Row> = std::mem::take(&mut self.rows).into_values().collect();
             rows.sort_by_key(|row| row.edge.first);
             for row in rows.split_off(rows.len() * 3 / 4) {
-                self.leave_out(&row);
+                self.leave_out(&row, GapCause::Full);
             }
             self.rows = row::sum(rows.into_iter());
         }

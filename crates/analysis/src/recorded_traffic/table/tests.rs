@@ -102,6 +102,7 @@ fn a_scan_is_a_gap_and_displaces_nothing() {
     table.add(&[call("web", "db", 5432, 90 * 86_400)], &[]);
     assert_eq!(table.passed().count(), 252);
     assert!(gaps(&table)[0].contains("260/TCP and higher ports"));
+    assert!(!table.gaps()[0].is_loss(), "a daily scan would need an override for good");
 }
 
 #[test]

@@ -88,7 +88,7 @@ fn the_command_for_every_reason_decides_its_item(#[values("Ingress", "Egress")] 
             (item["id"], item["reason"]) = (json!("u1234"), json!(reason));
             item["protocol"] = json!(item["protocol"].as_str().unwrap_or("TCP"));
             let object = object(direction, &item);
-            let step = NextStep::of(&object, &object.uncovered()[0]);
+            let step = NextStep::with_id(&object, &object.uncovered()[0], "u1234");
             let decided = run(&object, &step.command.words(&Place::default()).join(" "));
             assert!(decided.uncovered().iter().all(|item| item.accepted), "{item}: {step}");
             let alone = allow(&object, "u1234", &AllowScope::narrowest(&object, "u1234"));

@@ -6,8 +6,7 @@ use netenf_api::Violation;
 use netenf_proposals::lifecycle::is_id_match;
 use netenf_proposals::text::{Command, Subcommand};
 
-use super::key::scan_id;
-use super::{ConnectionGroup, ConnectionKey, group_by_connection};
+use netenf_proposals::connection::{ConnectionGroup, ConnectionKey, group_by_connection};
 
 /// Groups `drops` in the order in which each connection first appears.
 pub fn group_drops<'a>(
@@ -27,7 +26,7 @@ pub(crate) fn dropped_with_id<'a>(
     let of_end: BTreeSet<_> = of_end.map(|(key, _)| key).collect();
     let mut found = BTreeMap::<String, Vec<_>>::new();
     for (key, drop) in keys.iter().zip(drops) {
-        let (of_port, of_scan) = (key.id(), scan_id(&key.client, &key.server));
+        let (of_port, of_scan) = (key.id(), key.scan_id());
         if is_id_match(&of_port, wanted) || of_end.contains(key) {
             found.entry(of_port).or_default().push((key, drop));
         }
@@ -37,8 +36,8 @@ pub(crate) fn dropped_with_id<'a>(
     }
     let groups = found.into_iter().map(|(id, members)| {
         let (keys, members): (Vec<_>, Vec<_>) = members.into_iter().unzip();
-        let (client, server) = (keys[0].client.clone(), keys[0].server.clone());
-        let ports = BTreeSet::from_iter(keys).into_iter().map(ConnectionKey::port).collect();
+        let (client, server) = (keys[0].client.to_string(), keys[0].server.to_string());
+        let ports = BTreeSet::from_iter(keys).into_iter().map(ConnectionKey::port_name).collect();
         ConnectionGroup { id, client, server, ports, members }
     });
     groups.collect()

@@ -12,21 +12,22 @@ use netenf_learn::PeerType;
 use netenf_objects::{Index, translation};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, PodEndpoint};
+use netenf_proposals::connection::{ConnectionKey, End};
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
-use crate::allow::is_for;
-use crate::call::{Call, Calls, Entry, Listing, workload_of};
 use crate::default_deny;
 use crate::message::RequestError;
+use crate::peer_selector::is_for;
 use crate::store_view::StoreView;
+use crate::table::{Entry, Evaluation, Listing, Row, workload_of};
 
 /// Adds an entry for each such end.
-pub(super) fn add_entries(store: &impl StoreView, index: &Index, call: &mut Call) {
+pub(crate) fn add_entries(store: &impl StoreView, index: &Index, row: &mut Row) {
     for direction in [Direction::Egress, Direction::Ingress] {
-        let (subject, _) = call.subject_and_peer(direction);
+        let (subject, _) = row.subject_and_peer(direction);
         let objects = store.objects().iter().map(|stored| &stored.object);
         let own = objects
             .filter(|object| object.direction() == Some(direction) && is_for(object, subject));
@@ -35,9 +36,9 @@ pub(super) fn add_entries(store: &impl StoreView, index: &Index, call: &mut Call
         let is_protected = own.is_some_and(|object| object.mode() == Some(Mode::Protect));
         let closing = if is_protected { None } else { closing(store, index, subject, direction) };
         for object in own.into_iter().chain(closing) {
-            let is_listed = call.entries.iter().any(|entry| entry.object == object.key());
-            if !is_listed && denies(store, index, object, call).unwrap_or(true) {
-                call.entries.extend(Entry::unlisted(object, call, index));
+            let is_listed = row.entries.iter().any(|entry| entry.object == object.key());
+            if !is_listed && denies(store, index, object, row).unwrap_or(true) {
+                row.entries.extend(Entry::unlisted(object, row, index));
             }
         }
     }
@@ -59,14 +60,10 @@ fn closing<'a>(
 }
 
 /// Removes the unlisted entries of ends that are not known to deny their call.
-pub(super) fn retain_denying(
-    store: &impl StoreView,
-    traffic: &RecordedTraffic,
-    calls: &mut [Call],
-) {
+pub(crate) fn retain_denying(store: &impl StoreView, traffic: &RecordedTraffic, rows: &mut [Row]) {
     let mut evaluated = BTreeMap::new();
-    for call in calls {
-        let mut entries = std::mem::take(&mut call.entries);
+    for row in rows {
+        let mut entries = std::mem::take(&mut row.entries);
         entries.retain(|entry| {
             if entry.listing != Listing::Missing {
                 return true;
@@ -77,41 +74,47 @@ pub(super) fn retain_denying(
                 return false;
             }
             let denied = evaluated.entry(entry.object.clone()).or_insert_with(|| {
-                let calls = Calls::denied_by(&[object], store.objects(), traffic);
-                let own = calls
-                    .iter()
-                    .filter(|call| call.entries.iter().any(|other| other.object == entry.object));
-                own.map(Call::id).collect::<BTreeSet<_>>()
+                let table = Evaluation::new(&[object], store.objects(), traffic).table;
+                let own = table
+                    .rows()
+                    .values()
+                    .filter(|row| row.entries.iter().any(|other| other.object == entry.object));
+                own.map(Row::key).collect::<BTreeSet<_>>()
             });
             // Only between pods is it certain without the recorded or declared call.
             let is_between_pods =
-                workload_of(&call.client).is_some() && workload_of(&call.server).is_some();
-            denied.contains(&call.id())
-                || (is_between_pods && denies(store, &traffic.index, object, call) == Some(true))
+                workload_of(&row.client).is_some() && workload_of(&row.server).is_some();
+            let key = row.key();
+            let is_joined = |other: &ConnectionKey| {
+                matches!(other.client, End::Outside(_)) && other.for_world() == key
+            };
+            denied.contains(&key)
+                || denied.iter().any(is_joined)
+                || (is_between_pods && denies(store, &traffic.index, object, row) == Some(true))
         });
-        call.entries = entries;
+        row.entries = entries;
     }
 }
 
 /// Fails if `object` denies a call between pods or outside addresses although it has got its rules.
-pub(super) fn require_allowed(
+pub(crate) fn require_allowed(
     store: &impl StoreView,
     index: &Index,
     object: &Resource,
-    call: &Call,
+    row: &Row,
 ) -> Result<(), RequestError> {
     // The other kinds of peers are more than their addresses, and a name may not be asked for again.
     let is_plain = |peer: &PeerRef| {
         workload_of(peer).is_some()
             || (PeerType::from(&peer.kind) == PeerType::External && peer.names.is_empty())
     };
-    if !is_plain(&call.client)
-        || !is_plain(&call.server)
-        || denies(store, index, object, call) != Some(true)
+    if !is_plain(&row.client)
+        || !is_plain(&row.server)
+        || denies(store, index, object, row) != Some(true)
     {
         return Ok(());
     }
-    let (client, server) = call.names();
+    let (client, server) = row.names();
     Err(RequestError::new(
         format!("the {} would deny {client} -> {server} also with a rule for it", object.key()),
         advice![
@@ -124,12 +127,12 @@ pub(super) fn require_allowed(
 
 /// The pods of a workload. Without the cluster's objects, one with the labels of its selector stands
 /// for them.
-pub(super) fn pods(store: &impl StoreView, index: &Index, peer: &PeerRef) -> Vec<Endpoint> {
+pub(crate) fn pods(store: &impl StoreView, index: &Index, peer: &PeerRef) -> Vec<Endpoint> {
     let Some(workload) = workload_of(peer) else { return Vec::new() };
     if let Some(pods) = index.endpoints_of(&workload).filter(|pods| !pods.is_empty()) {
         return pods;
     }
-    let selector = crate::allow::peer_selector(store, peer).ok().flatten();
+    let selector = crate::peer_selector::peer_selector(store, peer).ok().flatten();
     let pod = selector.map(|selector| PodEndpoint {
         labels: translation::selector(&selector).0.labels,
         ..index.pod_in(&workload.namespace)
@@ -138,21 +141,21 @@ pub(super) fn pods(store: &impl StoreView, index: &Index, peer: &PeerRef) -> Vec
 }
 
 /// `None` if that is not known.
-pub(super) fn denies(
+pub(crate) fn denies(
     store: &impl StoreView,
     index: &Index,
     object: &Resource,
-    call: &Call,
+    row: &Row,
 ) -> Option<bool> {
     // A mesh knows a client by its identity, which only its own reports show.
     if object.backend() == Backend::Istio {
         return None;
     }
-    let [clients, servers] = &[&call.client, &call.server].map(|end| endpoints(store, index, end));
+    let [clients, servers] = &[&row.client, &row.server].map(|end| endpoints(store, index, end));
     if clients.is_empty() || servers.is_empty() {
         return None;
     }
-    let transport = render::port_protocol(call.protocol).zip(call.port)?;
+    let transport = render::port_protocol(row.protocol).zip(row.port)?;
     let reach = Reachability::new([&Arc::new(object.translate()?.0)]);
     Some(Via::declared(index, CallEnds { clients, servers }, transport, &[]).iter().any(|via| {
         let call = connection::Call { clients, servers, transport, via };

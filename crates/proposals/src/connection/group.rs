@@ -1,29 +1,17 @@
-//! Gives each entry of a status the ID of its connection, and groups entries by it.
+//! Joins the connections that are one question: the ports of a scan, and the outside clients of a port.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use netenf_api::{Protocol, UncoveredPeer, Violation};
-use netenf_learn::name::short_hash;
-use netenf_learn::wording::list_some;
-use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::text::{pluralize, port_name};
+use netenf_learn::wording::{list_some, pluralize};
 
-use super::Call;
+use super::{ConnectionKey, End};
+
+/// With this many outside clients of a port, all of them are one connection.
+const MANY_CLIENTS: usize = 10;
 
 /// With this many ports between a client and a server, all of them are one connection.
 const PORTS_OF_SCAN: usize = 10;
-
-/// The client, the server and the port of a connection. Both of its ends give the same one.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct ConnectionKey {
-    /// The name of the client.
-    pub client: String,
-    /// The name of the server.
-    pub server: String,
-    pub(super) port: Option<u16>,
-    pub(super) protocol: Protocol,
-}
 
 /// All that is known of one port between a client and a server, or of all ports of a scan.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -53,16 +41,16 @@ pub fn group_by_connection<T>(
     for (key, member) in keys.iter().zip(members) {
         let ports = &by_ends[&(&key.client, &key.server)];
         let is_scan = ports.len() >= PORTS_OF_SCAN;
-        let id = if is_scan { scan_id(&key.client, &key.server) } else { key.id() };
+        let id = if is_scan { key.scan_id() } else { key.id() };
         let position = *positions.entry(id.clone()).or_insert_with(|| {
             groups.push(ConnectionGroup {
                 id,
-                client: key.client.clone(),
-                server: key.server.clone(),
+                client: key.client.to_string(),
+                server: key.server.to_string(),
                 ports: if is_scan {
-                    ports.iter().map(|key| key.port()).collect()
+                    ports.iter().map(|key| key.port_name()).collect()
                 } else {
-                    vec![key.port()]
+                    vec![key.port_name()]
                 },
                 members: Vec::new(),
             });
@@ -73,37 +61,33 @@ pub fn group_by_connection<T>(
     groups
 }
 
-impl ConnectionKey {
-    /// The connection of a violation of `policy`.
-    pub fn of_violation(policy: &Resource, violation: &Violation) -> Self {
-        Call::of_violation(policy, violation).key()
+/// Gives the outside clients of a port the client `world` if they are many, or if `world` calls that
+/// port too. In that case it also stands for nodes and hidden networks.
+pub fn join_outside_clients<T>(
+    entries: impl IntoIterator<Item = (ConnectionKey, T)>,
+) -> Vec<(ConnectionKey, T)> {
+    let mut entries = Vec::from_iter(entries);
+    let mut clients = BTreeMap::<_, BTreeSet<End>>::new();
+    for (key, _) in &entries {
+        if matches!(key.client, End::Outside(_) | End::World) {
+            clients.entry(key.for_world()).or_default().insert(key.client.clone());
+        }
     }
-
-    /// The connection of a drop by a policy of others.
-    pub fn of_denial(denial: &Violation) -> Self {
-        let Violation { source, dest, protocol, dst_port, .. } = denial;
-        Call::new(source.clone(), dest.clone(), *protocol, *dst_port).key()
+    for (key, _) in &mut entries {
+        let world = key.for_world();
+        let Some(clients) = clients.get(&world) else { continue };
+        let is_joined = match key.client {
+            End::Outside(_) if clients.len() >= MANY_CLIENTS => true,
+            End::Outside(_) | End::ApiServer | End::Hidden(_) | End::Other(_) => {
+                clients.contains(&End::World)
+            }
+            End::Namespaced { .. } | End::World => false,
+        };
+        if is_joined {
+            *key = world;
+        }
     }
-
-    /// The connection of an uncovered item of `object`; `None` if that has no direction.
-    pub fn of_item(object: &Resource, item: &UncoveredPeer) -> Option<Self> {
-        Some(Call::of_item(object, item)?.key())
-    }
-
-    /// What `allow` and `ack` take.
-    pub fn id(&self) -> String {
-        connection_id(&self.client, &self.server, &self.port())
-    }
-
-    pub(super) fn port(&self) -> String {
-        port_name(self.port, None, self.protocol)
-    }
-}
-
-impl fmt::Display for ConnectionKey {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} -> {} {}", self.client, self.server, self.port())
-    }
+    entries
 }
 
 impl<T> ConnectionGroup<T> {
@@ -125,13 +109,4 @@ impl<T> fmt::Display for ConnectionGroup<T> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} -> {} {}", self.client, self.server, self.describe_ports())
     }
-}
-
-/// The ID of all ports between a client and a server.
-pub(super) fn scan_id(client: &str, server: &str) -> String {
-    connection_id(client, server, "*")
-}
-
-fn connection_id(client: &str, server: &str, ports: &str) -> String {
-    format!("c{}", short_hash(&format!("{client} {server} {ports}")))
 }

@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 
 use netenf_api::UncoveredPeer;
+use netenf_proposals::connection::{
+    ConnectionKey, KeptBlocked, group_by_connection, join_outside_clients,
+};
 use netenf_proposals::lifecycle::Resource;
-
-use super::{ConnectionKey, group_by_connection};
 
 /// The uncovered connections that nobody has decided.
 ///
@@ -13,7 +14,7 @@ use super::{ConnectionKey, group_by_connection};
 #[derive(Debug, Default)]
 pub struct UncoveredConnections {
     listed: BTreeSet<ConnectionKey>,
-    kept_blocked: BTreeSet<ConnectionKey>,
+    kept_blocked: KeptBlocked,
 }
 
 impl UncoveredConnections {
@@ -34,24 +35,14 @@ impl UncoveredConnections {
     ) {
         let keys = items.into_iter().filter_map(|item| ConnectionKey::of_item(object, item));
         self.listed.extend(keys);
-        self.kept_blocked.extend(kept_blocked(object));
+        self.kept_blocked.add(object);
     }
 
-    /// One that both ends list counts once, and so does a scan. One that either end keeps blocked
-    /// does not count.
+    /// The number of questions that a promotion asks about them.
     pub fn count(&self) -> usize {
-        let undecided = self.listed.difference(&self.kept_blocked);
-        group_by_connection(undecided.map(|key| (key.clone(), ()))).len()
+        let undecided = self.listed.iter().filter(|key| !self.kept_blocked.contains(key));
+        group_by_connection(join_outside_clients(undecided.map(|key| (key.clone(), ())))).len()
     }
-}
-
-/// The connections that `object` blocks on purpose.
-pub(crate) fn kept_blocked(object: &Resource) -> BTreeSet<ConnectionKey> {
-    let acknowledged = object.acknowledged().iter();
-    let violations =
-        acknowledged.map(|entry| ConnectionKey::of_violation(object, &entry.violation));
-    let items = object.uncovered().iter().filter(|item| item.accepted);
-    violations.chain(items.filter_map(|item| ConnectionKey::of_item(object, item))).collect()
 }
 
 #[cfg(test)]
@@ -64,7 +55,7 @@ mod tests {
     use rstest::rstest;
 
     use super::*;
-    use crate::call::Calls;
+    use crate::table::Table;
 
     /// One end of connections from `shop/web` to these `ports` of `shop/db`.
     fn end(direction: Direction, ports: RangeInclusive<u16>, blocked: &[u16]) -> Resource {
@@ -110,6 +101,6 @@ mod tests {
             end(Direction::Ingress, ports, blocked_by_server),
         ];
         assert_eq!(UncoveredConnections::of(&ends).count(), expected);
-        assert_eq!(Calls::listed(&ends, &Index::default()).undecided(|_| true).len(), expected);
+        assert_eq!(Table::listed(&ends, &Index::default()).undecided(|_| true).len(), expected);
     }
 }

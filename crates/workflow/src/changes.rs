@@ -4,30 +4,39 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 
-use crate::call::{Call, Entry};
 use crate::default_deny::is_default_deny;
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 
 /// The changed copies of stored objects, and new policies.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(crate) struct Changes {
     objects: BTreeMap<ResourceKey, Changed>,
     /// The proposals that new policies replace.
-    pub(super) deleted: BTreeSet<ResourceKey>,
+    pub(crate) deleted: BTreeSet<ResourceKey>,
 }
 
 /// One object before and after the decisions.
-pub(super) struct Changed {
-    pub(super) before: Resource,
-    pub(super) after: Resource,
+pub(crate) struct Changed {
+    pub(crate) before: Resource,
+    pub(crate) after: Resource,
     /// The connections that changed it.
-    pub(super) ids: Vec<String>,
+    pub(crate) connections: Vec<String>,
+    /// The entries that changed it, which were named by their own IDs.
+    pub(crate) entries: Vec<String>,
+}
+
+impl Changed {
+    pub(crate) fn add_connection(&mut self, id: &str) {
+        if self.connections.iter().all(|known| known != id) {
+            self.connections.push(id.to_owned());
+        }
+    }
 }
 
 impl Changes {
     /// The object with this key, with the changes so far.
-    pub(super) fn get<'a>(
+    pub(crate) fn get<'a>(
         &'a self,
         store: &'a impl StoreView,
         key: &ResourceKey,
@@ -37,37 +46,33 @@ impl Changes {
     }
 
     /// Adds a new policy, or replaces the copy of an object.
-    pub(super) fn set(&mut self, store: &impl StoreView, object: Resource) {
+    pub(crate) fn set(&mut self, store: &impl StoreView, object: Resource) {
         let key = object.key();
         let before = store.find(&key).map_or(&object, |stored| &stored.object).clone();
-        let ids = self.objects.remove(&key).map(|changed| changed.ids).unwrap_or_default();
-        self.objects.insert(key, Changed { before, after: object, ids });
+        let unchanged =
+            Changed { after: before.clone(), before, connections: Vec::new(), entries: Vec::new() };
+        self.objects.entry(key).or_insert(unchanged).after = object;
     }
 
-    /// The copy of the object of `entry`, which is changed for `call`.
-    pub(super) fn object(
+    /// The copy of the object with this key.
+    pub(crate) fn get_mut(
         &mut self,
         store: &impl StoreView,
-        entry: &Entry,
-        call: &Call,
-    ) -> Result<&mut Resource, RequestError> {
-        if !self.objects.contains_key(&entry.object)
-            && let Some(stored) = store.find(&entry.object)
+        key: &ResourceKey,
+    ) -> Result<&mut Changed, RequestError> {
+        if !self.objects.contains_key(key)
+            && let Some(stored) = store.find(key)
         {
             self.set(store, stored.object.clone());
         }
-        let Changed { after, ids, .. } = self.objects.get_mut(&entry.object).ok_or_else(|| {
-            RequestError::new(format!("the {} is gone", entry.object), "repeat the command")
-        })?;
-        if !ids.contains(&call.id()) {
-            ids.push(call.id());
-        }
-        Ok(after)
+        self.objects
+            .get_mut(key)
+            .ok_or_else(|| RequestError::new(format!("the {key} is gone"), "repeat the command"))
     }
 
     /// The changes in the order of writing. A default-deny leaves a workload out only after that has
     /// its policies.
-    pub(super) fn into_ordered(self) -> Vec<Changed> {
+    pub(crate) fn into_ordered(self) -> Vec<Changed> {
         let mut all: Vec<Changed> = self.objects.into_values().collect();
         all.sort_by_key(|changed| is_default_deny(&changed.after));
         all

@@ -2,7 +2,6 @@
 //! would be for all future pods.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::metadata::{REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
@@ -12,21 +11,21 @@ use netenf_objects::{Index, translation};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
 use netenf_proposals::{render, text};
 
-use super::changes::Changes;
-use super::unlisted;
-use crate::allow::{is_for, peer_selector};
-use crate::call::{Call, Entry, workload_of};
+use crate::changes::Changes;
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
 use crate::new_policy;
+use crate::peer_selector::{is_for, peer_selector};
 use crate::plan::Plan;
 use crate::store_view::StoreView;
+use crate::table::{Entry, Row, workload_of};
+use crate::unlisted;
 
 /// Replaces the entries of `call` in a default-deny by entries in the policies of its workloads.
 pub(super) fn move_entries<S: StoreView>(
     store: &S,
     index: &Index,
-    call: &mut Call,
+    row: &mut Row,
     changes: &mut Changes,
     plan: &mut Plan,
 ) -> Result<(), S::Error> {
@@ -34,12 +33,12 @@ pub(super) fn move_entries<S: StoreView>(
         store.may_change(&entry.object.namespace)
             && store.find(&entry.object).is_some_and(|stored| is_default_deny(&stored.object))
     };
-    let entries: Vec<Entry> = call.entries.extract_if(.., is_closing).collect();
+    let entries: Vec<Entry> = row.entries.extract_if(.., is_closing).collect();
     for entry in entries {
         let Some(closing) = changes.get(store, &entry.object) else { continue };
         let Some(direction) = closing.direction() else { continue };
-        changes.set(store, without_violation(closing.clone(), &entry.item.id));
-        let (subject, _) = call.subject_and_peer(direction);
+        changes.get_mut(store, &entry.object)?.after.remove_entry(&entry.item.id);
+        let (subject, _) = row.subject_and_peer(direction);
         let workload = workload_of(subject).ok_or_else(|| without_labels(subject))?;
         for adopted in adopt(store, index, (subject, &workload), changes)? {
             let text = format!("{adopted} now has policies of its own");
@@ -47,14 +46,14 @@ pub(super) fn move_entries<S: StoreView>(
         }
         let own = changes.get(store, &own_key(store, (subject, &workload), direction));
         if let Some(own) =
-            own.filter(|own| call.entries.iter().all(|other| other.object != own.key()))
-            && unlisted::denies(store, index, own, call) != Some(false)
+            own.filter(|own| row.entries.iter().all(|other| other.object != own.key()))
+            && unlisted::denies(store, index, own, row) != Some(false)
         {
-            let entry = Entry::unlisted(own, call, index);
-            call.entries.extend(entry);
+            let entry = Entry::unlisted(own, row, index);
+            row.entries.extend(entry);
         }
     }
-    call.entries.retain(|entry| !changes.deleted.contains(&entry.object));
+    row.entries.retain(|entry| !changes.deleted.contains(&entry.object));
     Ok(())
 }
 
@@ -175,17 +174,6 @@ fn has_nothing_to_review(proposal: &Stored) -> bool {
     !object.is_derived()
         && object.evidence().iter().all(|rule| rule.provenance == Provenance::Infrastructure)
         && object.uncovered().iter().all(|item| item.reason == UncoveredReason::Unanswered)
-}
-
-fn without_violation(mut policy: Resource, id: &str) -> Resource {
-    if let Resource::Policy(policy) = &mut policy
-        && let Some(status) = &mut Arc::make_mut(policy).status
-    {
-        status.violations.retain(|violation| violation.id != id);
-        status.acknowledged_violations.retain(|entry| entry.violation.id != id);
-        status.active_violation_count = i64::try_from(status.violations.len()).unwrap_or(i64::MAX);
-    }
-    policy
 }
 
 fn without_labels(subject: &PeerRef) -> RequestError {

@@ -1,0 +1,43 @@
+//! Finds the labels by which a rule selects the pods of a peer.
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_analysis::recorded_traffic;
+use netenf_api::{PeerRef, Provenance};
+use netenf_learn::PeerKind;
+use netenf_proposals::lifecycle::Resource;
+
+use crate::store_view::StoreView;
+
+/// The selector of the peer's own proposal or policy, else that of a rule for it, else one from the
+/// labels of recorded connections. The first two follow the user's rules for labels.
+pub(crate) fn peer_selector<S: StoreView>(
+    store: &S,
+    peer: &PeerRef,
+) -> Result<Option<LabelSelector>, S::Error> {
+    let objects =
+        store.objects().iter().map(|stored| &stored.object).filter(|object| is_for(object, peer));
+    let mut objects = objects.filter(|object| object.capabilities().peers == PeerKind::Network);
+    let of_rule = || {
+        let rules = store.objects().iter().flat_map(|stored| stored.object.evidence());
+        let mut rules = rules.filter(|rule| {
+            rule.provenance == Provenance::Observed
+                && (&rule.peer.kind, &rule.peer.namespace, &rule.peer.name)
+                    == (&peer.kind, &peer.namespace, &peer.name)
+        });
+        // With `--peer-scope namespace`, a rule selects all pods.
+        rules.find_map(|rule| rule.selector.clone().filter(|own| own.match_labels.is_some()))
+    };
+    match objects.find_map(|object| object.selector().cloned()).or_else(of_rule) {
+        Some(selector) => Ok(Some(selector)),
+        None => Ok(recorded_traffic::peer_selector(store.edges()?, peer)),
+    }
+}
+
+/// Whether the object is for the workload of `peer`.
+pub(crate) fn is_for(object: &Resource, peer: &PeerRef) -> bool {
+    peer.namespace == object.metadata().namespace
+        && object.target_ref().is_some_and(|target| {
+            Some(target.workload_kind()) == peer.kind.as_deref()
+                && Some(&target.name) == peer.name.as_ref()
+        })
+}

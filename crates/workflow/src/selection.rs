@@ -1,0 +1,197 @@
+//! Finds the rows that a person names, by any form of ID or by their ends.
+
+use std::collections::BTreeMap;
+
+use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::preflight::peer_of_pattern;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::{Direction, PeerRef};
+use netenf_objects::Index;
+use netenf_policy::{Endpoint, Protocol};
+use netenf_proposals::connection::{ConnectionKey, End};
+use netenf_proposals::lifecycle::{ResourceKey, is_id_match};
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, render};
+
+use crate::message::RequestError;
+use crate::store_view::StoreView;
+use crate::table::{Connection, Row, Table, workload_of};
+use crate::{identifier, unlisted};
+
+/// How the user names a connection.
+#[derive(Debug, Clone, PartialEq)]
+pub enum ConnectionRef {
+    /// By its ID, or a unique prefix.
+    Id(String),
+    /// By its ends. It need not have been seen.
+    Ends {
+        /// The client.
+        client: EndpointPattern,
+        /// The server.
+        server: EndpointPattern,
+        /// The protocol, and the port of the server itself.
+        transport: (Protocol, u16),
+    },
+}
+
+/// The table of a store, with its rows by ID.
+pub(crate) struct Selection<'a, S> {
+    store: &'a S,
+    index: &'a Index,
+    pub(crate) table: Table,
+    /// Only the ID of a scan has several rows.
+    by_id: BTreeMap<String, Vec<ConnectionKey>>,
+}
+
+impl ConnectionRef {
+    /// Its ID, if that is one of a violation, an uncovered item or a suggestion. These name one end.
+    pub fn id_of_entry(&self) -> Option<&str> {
+        match self {
+            Self::Id(id) if !Connection::is_id(id) => Some(identifier::parse(id)),
+            Self::Id(_) | Self::Ends { .. } => None,
+        }
+    }
+}
+
+impl<'a, S: StoreView> Selection<'a, S> {
+    /// Without `traffic` it has only the rows that a status lists.
+    pub(crate) fn new(store: &'a S, index: &'a Index, traffic: Option<&RecordedTraffic>) -> Self {
+        let objects = store.objects().iter().map(|stored| &stored.object);
+        let mut table = match traffic {
+            Some(traffic) => Table::with_traffic(objects.clone(), traffic),
+            None => Table::listed(objects.clone(), index),
+        };
+        if let Some(traffic) = traffic {
+            table.add_known(store.objects(), traffic);
+        }
+        let from_outside =
+            table.rows().iter().filter(|(key, _)| matches!(key.client, End::Outside(_)));
+        let world = PeerRef { kind: Some("NodePort".to_owned()), ..PeerRef::default() };
+        let joined = from_outside
+            .map(|(_, row)| Row::new([world.clone(), row.server.clone()], row.protocol, row.port));
+        for row in Vec::from_iter(joined) {
+            table.get_or_insert(row);
+        }
+
+        let mut by_id = BTreeMap::<_, Vec<_>>::new();
+        for key in table.rows().keys() {
+            by_id.insert(key.id(), vec![key.clone()]);
+            by_id.entry(key.scan_id()).or_default().push(key.clone());
+        }
+        // Messages about an unexpected denial name its peer as the source does.
+        for policy in objects {
+            for denial in policy.listed_violations().filter(|violation| violation.is_unexpected()) {
+                by_id.insert(
+                    ConnectionKey::of_denial(denial).id(),
+                    vec![ConnectionKey::of_violation(policy, denial)],
+                );
+            }
+        }
+        Self { store, index, table, by_id }
+    }
+
+    /// The full ID and the rows of a connection, with an entry for each end that may deny them.
+    pub(crate) fn find(
+        &self,
+        connection: &ConnectionRef,
+    ) -> Result<(String, Vec<Row>), RequestError> {
+        match connection {
+            ConnectionRef::Id(id) => self.find_id(id),
+            ConnectionRef::Ends { client, server, transport } => {
+                let row = typed_row(self.store, self.index, client, server, *transport)?;
+                let key = row.key();
+                Ok((
+                    key.id(),
+                    vec![self.with_both_ends(self.table.rows().get(&key).unwrap_or(&row))],
+                ))
+            }
+        }
+    }
+
+    /// The row of the violation or uncovered item `id` of an object.
+    pub(crate) fn row_of_entry(&self, object: &ResourceKey, id: &str) -> Option<&Row> {
+        let mut rows = self.table.rows().values().filter(|row| {
+            row.entries
+                .iter()
+                .any(|entry| is_id_match(&entry.item.id, id) && entry.object == *object)
+        });
+        match (rows.next(), rows.next()) {
+            (row, None) => row,
+            (_, Some(_)) => None,
+        }
+    }
+
+    /// The row with entries for the ends that deny it and do not list it.
+    pub(crate) fn with_both_ends(&self, row: &Row) -> Row {
+        let mut row = row.clone();
+        unlisted::add_entries(self.store, self.index, &mut row);
+        row
+    }
+
+    fn find_id(&self, id: &str) -> Result<(String, Vec<Row>), RequestError> {
+        let found =
+            self.by_id.range(id.to_owned()..).take_while(|(known, _)| is_id_match(known, id));
+        match Vec::from_iter(found)[..] {
+            [(id, keys)] => {
+                let rows = keys.iter().map(|key| self.with_both_ends(&self.table.rows()[key]));
+                Ok((id.clone(), rows.collect()))
+            }
+            [] => Err(identifier::explain_missing(self.store, id).unwrap_or_else(|| {
+                let command =
+                    Subcommand::Promote.with(["namespace/NAME", "--protect", "--dry-run"]);
+                RequestError::new(
+                    format!("no connection has the id {id:?}"),
+                    advice![command, " shows the ids"],
+                )
+            })),
+            ref several => {
+                Err(identifier::ambiguous(id, &format!("{} connections have it", several.len())))
+            }
+        }
+    }
+}
+
+fn typed_row(
+    store: &impl StoreView,
+    index: &Index,
+    client: &EndpointPattern,
+    server: &EndpointPattern,
+    (protocol, port): (Protocol, u16),
+) -> Result<Row, RequestError> {
+    let peer = |pattern: &EndpointPattern, direction| {
+        let peer = peer_of_pattern(pattern, direction, (protocol, port), index).ok_or_else(|| {
+            RequestError::new(
+                format!("no rule can be written for {pattern} at this end"),
+                "name a workload with its namespace, an address, a CIDR or apiserver; the client may also be world, and the server a domain name",
+            )
+        })?;
+        // A misspelled workload would get no rule, and the command would seem to succeed.
+        if workload_of(&peer).is_some() && unlisted::pods(store, index, &peer).is_empty() {
+            let hint = "check its name and namespace; in a folder, add --cluster-state";
+            return Err(RequestError::new(format!("the workload {pattern} is not known"), hint));
+        }
+        Ok(peer)
+    };
+    let (client, server) = (peer(client, Direction::Ingress)?, peer(server, Direction::Egress)?);
+    refuse_service_port(index, &unlisted::pods(store, index, &server), (protocol, port))?;
+    Ok(Row::new([client, server], render::protocol(protocol), Some(port)))
+}
+
+/// Fails for a port that only the Service in front of the `servers` has. Policies see that of the pods.
+fn refuse_service_port(
+    index: &Index,
+    servers: &[Endpoint],
+    (protocol, port): (Protocol, u16),
+) -> Result<(), RequestError> {
+    let Some(pod) = servers.first().and_then(Endpoint::as_pod) else { return Ok(()) };
+    let services: Vec<_> = index.service_ports(pod, protocol).collect();
+    let is_own = pod.ports.iter().any(|own| (own.protocol, own.number) == (protocol, port))
+        || services.iter().any(|(.., target)| *target == port);
+    match services.iter().find(|(_, own, _)| *own == port) {
+        Some((name, _, target)) if !is_own => Err(RequestError::new(
+            format!("{port} is the port of the Service {name}, whose pods listen on {target}"),
+            format!("give the port {target} in --to"),
+        )),
+        _ => Ok(()),
+    }
+}

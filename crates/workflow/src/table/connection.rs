@@ -1,0 +1,138 @@
+//! What a person is asked about.
+
+use std::fmt;
+
+use netenf_learn::wording::{list_some, pluralize};
+use netenf_proposals::connection::{
+    ConnectionGroup, End, Opening, group_by_connection, join_outside_clients,
+};
+use netenf_proposals::lifecycle::ResourceKey;
+
+use super::{Entry, Row};
+
+/// Nobody can review all ports of a scan, so one command never opens them.
+pub(crate) const ADVICE_FOR_SCAN: &str = "allow each needed port with --from and --to";
+
+/// One row, all ports of a scan, or the outside clients of a port.
+#[derive(Debug, Clone, PartialEq)]
+pub struct Connection(ConnectionGroup<Row>);
+
+impl Connection {
+    /// Joins the rows that are one question, sorted by the names of their ends.
+    pub(super) fn of_rows<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<Self> {
+        let keyed = rows.map(|row| (row.key(), row.clone()));
+        let (joined, others): (Vec<_>, Vec<_>) = keyed.partition(|(_, row)| row.may_be_joined());
+        let groups = group_by_connection(join_outside_clients(joined).into_iter().chain(others));
+        let mut all: Vec<_> = groups.into_iter().map(Self).collect();
+        all.sort_by(|left, right| {
+            (left.client(), left.server()).cmp(&(right.client(), right.server()))
+        });
+        for Self(group) in &mut all {
+            if let [row] = &group.members[..] {
+                (group.client, group.server) = row.shown_names();
+            }
+        }
+        all
+    }
+
+    /// Whether `text` has the form of its ID, and not of that of a violation or an uncovered item.
+    pub fn is_id(text: &str) -> bool {
+        text.starts_with('c')
+    }
+
+    /// The same at both ends.
+    pub fn id(&self) -> &str {
+        &self.0.id
+    }
+
+    /// The name of the client.
+    pub fn client(&self) -> &str {
+        &self.0.client
+    }
+
+    /// The name of the server.
+    pub fn server(&self) -> &str {
+        &self.0.server
+    }
+
+    /// The port and the protocol, or the number of ports and the first ones.
+    pub fn ports(&self) -> String {
+        self.0.describe_ports()
+    }
+
+    /// How many connections were seen.
+    pub fn count(&self) -> i64 {
+        self.0.members.iter().map(Row::count).fold(0, i64::saturating_add)
+    }
+
+    /// Whether a policy in protect mode has denied it.
+    pub fn was_blocked(&self) -> bool {
+        self.entries().any(|entry| entry.was_dropped)
+    }
+
+    /// Why it is known.
+    pub fn evidence(&self) -> String {
+        let times = pluralize(usize::try_from(self.count()).unwrap_or(usize::MAX), "time");
+        let declared = self.0.members.iter().find_map(|row| row.declared_in.as_ref());
+        let seen = match (self.was_blocked(), self.count()) {
+            (true, _) => format!("blocked {times}"),
+            (false, 0) => "not seen yet".to_owned(),
+            (false, _) if self.entries().all(Entry::is_unanswered) => {
+                format!("tried {times}, never answered")
+            }
+            (false, _) => format!("seen {times}"),
+        };
+        let is_guessed = matches!(&self.0.members[..], [row] if !row.known_peers.is_empty());
+        let seen =
+            if is_guessed { format!("{seen}, but the source hides the address") } else { seen };
+        let clients = list_some(self.joined_clients().iter().map(End::to_string), 3);
+        let seen = if clients.is_empty() { seen } else { format!("{seen}, from {clients}") };
+        declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
+    }
+
+    /// Whether this proposal or policy denies it.
+    pub fn is_denied_by(&self, object: &ResourceKey) -> bool {
+        self.entries().any(|entry| {
+            (&entry.object.namespace, &entry.object.name) == (&object.namespace, &object.name)
+        })
+    }
+
+    /// The narrowest way to allow it that works at each end.
+    pub fn opening(&self) -> Opening {
+        if self.0.is_scan() {
+            return Opening::Impossible(format!("{ADVICE_FOR_SCAN}. To keep the others blocked"));
+        }
+        // The rule for `world` allows the clients that were joined with it.
+        let narrowest = self.0.members.iter().map(Row::opening).min().unwrap_or(Opening::Narrowest);
+        if self.joined_clients().is_empty() { narrowest } else { narrowest.max(Opening::Port) }
+    }
+
+    /// Whether a rule for a network can allow it.
+    pub fn takes_networks(&self) -> bool {
+        self.opening().flags().is_some() && self.entries().all(|entry| entry.takes_networks)
+    }
+
+    /// The workload that an Event about it belongs to: the client, or else the server.
+    pub fn workload(&self) -> Option<netenf_learn::Workload> {
+        let row = &self.0.members[0];
+        super::workload_of(&row.client).or_else(|| super::workload_of(&row.server))
+    }
+
+    fn joined_clients(&self) -> Vec<End> {
+        if self.0.is_scan() || self.0.members.len() == 1 {
+            return Vec::new();
+        }
+        let clients = self.0.members.iter().map(|row| End::client(&row.client));
+        clients.filter(|client| *client != End::World).collect()
+    }
+
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.0.members.iter().flat_map(|row| &row.entries)
+    }
+}
+
+impl fmt::Display for Connection {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(formatter)
+    }
+}

@@ -1,0 +1,133 @@
+//! What one proposal or policy knows about a call that it denies.
+
+use netenf_analysis::fit::workload_of;
+use netenf_api::{
+    Backend, Mode, PeerRef, Protocol, UncoveredPeer, UncoveredReason, Violation, ViolationReason,
+};
+use netenf_learn::{ClusterLookup as _, PeerType};
+use netenf_objects::Index;
+use netenf_policy::ExtendedTarget;
+use netenf_proposals::backend::extended;
+use netenf_proposals::connection::{Opening, is_meant_to_pass};
+use netenf_proposals::lifecycle::peer::{address_blocks, violation_peer};
+use netenf_proposals::lifecycle::{Resource, ResourceKey};
+use netenf_proposals::render;
+use netenf_proposals::text::NextStep;
+
+use super::Row;
+
+/// One end of a call.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Entry {
+    /// The proposal or policy.
+    pub(crate) object: ResourceKey,
+    /// The call as an uncovered item of that object. It has the ID under which the object lists it.
+    pub(crate) item: UncoveredPeer,
+    pub(crate) listing: Listing,
+    pub(crate) opening: Opening,
+    /// Whether a rule for a network can allow it.
+    pub(super) takes_networks: bool,
+    /// Whether the policy has denied it in protect mode.
+    pub(crate) was_dropped: bool,
+    /// Whether it was dropped although a rule is meant to allow it.
+    pub(super) may_be_outage: bool,
+}
+
+/// Where the status of an object has a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Listing {
+    /// Among the uncovered items.
+    Uncovered,
+    /// Among the violations.
+    Violation,
+    /// Nowhere: only the evaluation shows that the object denies it.
+    Missing,
+}
+
+impl Entry {
+    pub(super) fn of_item(object: &Resource, item: UncoveredPeer, listing: Listing) -> Self {
+        let step = NextStep::with_id(object, &item, &item.id);
+        let takes_networks = step.takes_networks && item.peer.namespace.is_none();
+        Self {
+            object: object.key(),
+            item,
+            listing,
+            opening: step.opening,
+            takes_networks,
+            was_dropped: false,
+            may_be_outage: false,
+        }
+    }
+
+    pub(crate) fn of_violation(object: &Resource, violation: &Violation, index: &Index) -> Self {
+        let (id, peer) = (violation.id.clone(), violation_peer(violation));
+        let item = UncoveredPeer {
+            count: violation.count,
+            ..new_item(id, peer, (violation.protocol, violation.dst_port), index)
+        };
+        let mut entry = Self::of_item(object, item, Listing::Violation);
+        entry.was_dropped = violation.action == Mode::Protect;
+        entry.may_be_outage = is_meant_to_pass(object.evidence(), violation);
+        let obstacle = match violation.reason {
+            ViolationReason::DeniedByPolicy => "a policy of another tier denies it",
+            ViolationReason::Unexpected => {
+                "the enforcer has denied it although a rule allows it; a call that works in protect mode clears it"
+            }
+            ViolationReason::NoRule => return entry,
+        };
+        entry.opening = Opening::Impossible(format!("{obstacle}. To leave it blocked"));
+        entry
+    }
+
+    /// The entry of an object that denies `call` and does not list it.
+    pub(crate) fn unlisted(object: &Resource, row: &Row, index: &Index) -> Option<Self> {
+        let (_, peer) = row.subject_and_peer(object.direction()?);
+        let mut item = new_item(row.key().id(), peer, (row.protocol, row.port), index);
+        if object.backend() == Backend::Istio && item.peer.identity.is_none() {
+            let identity = workload_of(peer).and_then(|workload| index.mesh_identity(&workload));
+            item.peer.identity = identity.map(|identity| identity.to_string());
+        }
+        Some(Self::of_item(object, item, Listing::Missing))
+    }
+
+    pub(super) fn is_unanswered(&self) -> bool {
+        self.item.reason == UncoveredReason::Unanswered
+    }
+}
+
+/// An uncovered item with what learning would have found out about the peer.
+fn new_item(
+    id: String,
+    peer: &PeerRef,
+    (protocol, port): (Protocol, Option<u16>),
+    index: &Index,
+) -> UncoveredPeer {
+    let selector = workload_of(peer).and_then(|workload| index.selector(&workload));
+    let needs_entity = address_blocks(peer).is_empty()
+        || index.address_matching().is_some_and(|matching| !matching.nodes);
+    let target = extended::for_peer(peer, None).into_iter().find(|target| {
+        index.extended_support().is_some_and(|support| support.enforces(target))
+            && (needs_entity || matches!(target, ExtendedTarget::Name(_)))
+    });
+    let reason = match PeerType::from(&peer.kind) {
+        PeerType::ApiServer => UncoveredReason::ApiServer,
+        PeerType::Node => UncoveredReason::Node,
+        PeerType::NodePort => UncoveredReason::NodePort,
+        PeerType::External | PeerType::Network => UncoveredReason::External,
+        _ => UncoveredReason::Late,
+    };
+    UncoveredPeer {
+        id,
+        peer: peer.clone(),
+        port,
+        selector: selector.filter(|labels| !labels.is_empty()).as_ref().map(render::selector),
+        extended_peer: target.as_ref().map(extended::render_peer),
+        protocol,
+        reason,
+        count: 0,
+        first_seen: None,
+        last_seen: None,
+        notes: Vec::new(),
+        accepted: false,
+    }
+}

@@ -1,0 +1,60 @@
+//! The ends of recorded and declared calls, in the form in which objects store peers.
+
+use netenf_analysis::fit;
+use netenf_analysis::preflight::{Certainty, DeclaredConnection, peer_of_pattern};
+use netenf_analysis::recorded_traffic::{RecordedTraffic, peer_selector};
+use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
+use netenf_learn::proposal::ObservedEdge;
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::Index;
+use netenf_proposals::lifecycle::peer::has_pods;
+use netenf_proposals::render;
+
+use super::Row;
+
+/// The workload at an end, if policies of this cluster can select its pods.
+pub fn workload_of(peer: &PeerRef) -> Option<Workload> {
+    fit::workload_of(peer).filter(|_| has_pods(peer))
+}
+
+pub(super) fn recorded_row(edge: &ObservedEdge) -> Row {
+    let [client, server] = [&edge.source, &edge.destination].map(|end| render::peer(&end.peer));
+    Row::new([client, server], render::protocol(edge.protocol), Some(edge.port))
+}
+
+/// `None` if no rule can name one of its ends.
+pub(super) fn declared_row(declared: &DeclaredConnection, index: &Index) -> Option<Row> {
+    let transport @ (protocol, port) = declared.transport_in(index);
+    let client = peer_of_pattern(&declared.client, Direction::Ingress, transport, index)?;
+    let server = peer_of_pattern(&declared.server, Direction::Egress, transport, index)?;
+    Some(Row::new([client, server], render::protocol(protocol), Some(port)))
+}
+
+/// The declared calls with an end that is no pod, except those that are only possible.
+pub(super) fn certain_rows(traffic: &RecordedTraffic) -> Vec<Row> {
+    let certain =
+        traffic.declared.iter().filter(|declared| declared.certainty > Certainty::Possible);
+    let rows = certain.filter_map(|declared| {
+        let row = declared_row(declared, &traffic.index)?;
+        Some(Row { declared_in: Some(declared.place.clone()), ..row })
+    });
+    rows.filter(|row| row.client.namespace.is_none() || row.server.namespace.is_none()).collect()
+}
+
+/// The item with the selector of its pods, if these have got labels since it was listed.
+pub(super) fn with_later_labels(
+    item: &UncoveredPeer,
+    index: &Index,
+    edges: &[ObservedEdge],
+) -> UncoveredPeer {
+    let mut item = item.clone();
+    let lacked_labels =
+        matches!(item.reason, UncoveredReason::NoSelector | UncoveredReason::UnknownOwner);
+    if lacked_labels && item.selector.is_none() {
+        let current = workload_of(&item.peer).and_then(|workload| index.selector(&workload));
+        let current = current.filter(|selector| !selector.is_empty());
+        item.selector =
+            current.as_ref().map(render::selector).or_else(|| peer_selector(edges, &item.peer));
+    }
+    item
+}

@@ -1,0 +1,102 @@
+//! One connection, and the ends that deny it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use netenf_api::{Direction, PeerRef, Protocol};
+use netenf_learn::wording::list_some;
+use netenf_proposals::connection::{ConnectionKey, End, Opening, is_hidden};
+use netenf_proposals::render;
+
+use super::{Entry, Listing, hidden_network};
+
+/// A client, a server and a port.
+#[derive(Debug, Clone, PartialEq)]
+pub(crate) struct Row {
+    pub(crate) client: PeerRef,
+    pub(crate) server: PeerRef,
+    pub(crate) protocol: Protocol,
+    pub(crate) port: Option<u16>,
+    /// The verdicts of the policies that deny it, with their evidence.
+    pub(crate) entries: Vec<Entry>,
+    /// The object and the field that declare it.
+    pub(super) declared_in: Option<String>,
+    /// The names of the peers that are known behind a hidden network.
+    pub(super) known_peers: BTreeSet<String>,
+}
+
+impl Row {
+    /// A row that no policy denies yet.
+    pub(crate) fn new(
+        [client, server]: [PeerRef; 2],
+        protocol: Protocol,
+        port: Option<u16>,
+    ) -> Self {
+        Self {
+            client,
+            server,
+            protocol,
+            port,
+            entries: Vec::new(),
+            declared_in: None,
+            known_peers: BTreeSet::new(),
+        }
+    }
+
+    pub(crate) fn key(&self) -> ConnectionKey {
+        ConnectionKey::new([&self.client, &self.server], self.protocol, self.port)
+    }
+
+    /// The names of the client and the server.
+    pub(crate) fn names(&self) -> (String, String) {
+        (End::client(&self.client).to_string(), End::server(&self.server).to_string())
+    }
+
+    /// Whether an answer about all outside clients may stand for it.
+    pub(crate) fn may_be_joined(&self) -> bool {
+        self.entries.iter().all(|entry| entry.opening.flags().is_some() && !entry.may_be_outage)
+    }
+
+    /// The narrowest way to allow it that works at each end.
+    pub(super) fn opening(&self) -> Opening {
+        self.entries.iter().map(|entry| &entry.opening).max().cloned().unwrap_or(Opening::Narrowest)
+    }
+
+    /// The names of the client and the server, with the known peers in place of a hidden network.
+    pub(crate) fn shown_names(&self) -> (String, String) {
+        let (client, server) = self.names();
+        let known = list_some(&self.known_peers, 3);
+        if known.is_empty() {
+            return (client, server);
+        }
+        match hidden_network::hidden_end(self) {
+            Some(Direction::Ingress) => (known, server),
+            Some(Direction::Egress) => (client, known),
+            None => (client, server),
+        }
+    }
+
+    /// The workload whose policy for `direction` decides, and its peer.
+    pub(crate) fn subject_and_peer(&self, direction: Direction) -> (&PeerRef, &PeerRef) {
+        render::learned_direction(direction).subject_and_peer(&self.client, &self.server)
+    }
+
+    /// Removes the declared peers behind a hidden network, for a user who says what that network is.
+    pub(crate) fn remove_guessed_peers(&mut self) {
+        if hidden_network::hidden_end(self).is_some() {
+            self.entries
+                .retain(|entry| entry.listing != Listing::Missing || is_hidden(&entry.item.peer));
+        }
+    }
+
+    /// Both ends count the same connections, and so do a policy's violations and uncovered items,
+    /// and its entries for a hidden network and for the addresses in it.
+    pub(super) fn count(&self) -> i64 {
+        let mut counts = BTreeMap::<_, i64>::new();
+        for Entry { object, item, listing, .. } in &self.entries {
+            let is_violation = *listing == Listing::Violation;
+            let count = counts.entry((object, is_violation, &item.peer.kind)).or_default();
+            *count = count.saturating_add(item.count);
+        }
+        counts.into_values().max().unwrap_or_default()
+    }
+}
