@@ -26,7 +26,7 @@ DIST_URL ?= file://$(CURDIR)/target/dist
 # Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
 DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-audit test-fuzz test-interop test-cilium test-on-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -156,6 +156,9 @@ test-on-cilium: deps ## From install to protect mode on a local cluster with Cil
 
 test-scale: toolchain ## Protecting 200 workloads beside 20, and learning a million addresses; not part of `make test-all`
 	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture --test-threads=1 ::scale::
+
+test-simulation: toolchain ## 10,000 simulated lives of a namespace, or LIVES; not part of `make test-all`
+	PROPTEST_CASES=$${LIVES:-10000} $(CARGO) test --locked $(ALL) --bins --test simulation -- any_life
 
 test-audit: toolchain ## The audit of other projects' files with each application and each rule removed; not part of `make test-all`
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture audit::corpora::removal

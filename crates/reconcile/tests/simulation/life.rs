@@ -1,0 +1,372 @@
+//! The events of a life, and the guarantees. Each failure begins with the name of its guarantee.
+
+use std::collections::BTreeSet;
+use std::mem;
+use std::sync::Arc;
+
+use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::preflight::{Certainty, CheckName, DeclaredConnection, Host as DeclaredHost};
+use netenf_api::Mode;
+use netenf_learn::{Observation, Timestamp};
+use netenf_objects::Index;
+use netenf_policy::Protocol;
+use netenf_proposals::lifecycle::{self, DemotionTarget, Resource};
+use netenf_workflow::{self as workflow, NamespacePlan, Plan, PromoteRequest, StoreView as _};
+
+use crate::agent::Agent;
+use crate::network::flow;
+use crate::person::{Person, stands_for};
+use crate::store::{Store, View};
+use crate::world::{
+    CALLS, Call, DECLARED_NAME, DEPLOYMENTS, Host, NAMESPACE, POOL, Plugin, START, Setup,
+    WEB_TO_DB, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_STRANGER, World, workload,
+};
+
+/// The most commands that a person runs until the namespace is protected.
+const MAX_COMMANDS: usize = 12;
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Event {
+    /// Its flow is late: it reaches the agent with the next `Evaluate` or `Wait`.
+    Call(Call),
+    /// So many outside clients call `web`.
+    Visitors(u16),
+    Rollout(&'static str),
+    /// The server of [`WEB_TO_DIRECTORY`] gets another address, and `web` tries that for minutes.
+    MoveServer,
+    /// The agent evaluates flows, and does not write them yet.
+    Evaluate,
+    /// The agent catches up, Jobs are deleted, and these seconds pass.
+    Wait(i64),
+    /// The agent loses its memory, and reads the last flows again.
+    RestartAgent,
+    /// The person runs the next command, and does what it prints.
+    Follow,
+    /// The person goes on until the namespace is in protect mode.
+    Protect,
+    Demote,
+    /// The person suspends the namespace, and resumes it.
+    Suspend,
+}
+
+pub(crate) struct Life {
+    setup: Setup,
+    world: World,
+    index: Arc<Index>,
+    store: Store,
+    agent: Agent,
+    person: Person,
+    /// The flows since the agent last caught up, and those of the minute before.
+    recent: Vec<Observation>,
+    /// The calls whose flows the agent has had time to write, and those that no flow shows.
+    seen: BTreeSet<Call>,
+    /// The dropped calls since the agent last caught up.
+    dropped: BTreeSet<Call>,
+    /// The calls that were made before their policies existed, which learning allows.
+    learned: BTreeSet<Call>,
+    /// Where [`WEB_TO_DIRECTORY`] goes now.
+    directory: Call,
+}
+
+impl Life {
+    pub(crate) fn run(setup: Setup, events: &[Event]) {
+        let mut life = Self::new(setup);
+        for event in [Event::Call(WEB_TO_DB), Event::Wait(10)].iter().chain(events) {
+            life.apply(*event);
+        }
+        life.follow_until(|life| {
+            life.is_protected() && !life.policies().any(lifecycle::has_time_limit)
+        });
+        for call in CALLS.iter().chain(&life.person.known) {
+            let is_meant = call.is_needed && life.person.known.contains(call);
+            let is_learned = life.learned.contains(call);
+            assert!(
+                is_meant || is_learned || life.is_denied(*call),
+                "no more than was said: {call:?} is open"
+            );
+        }
+    }
+
+    fn new(setup: Setup) -> Self {
+        let world = World::new(setup.plugin);
+        let mut seen = BTreeSet::new();
+        if setup.has_idle_pool {
+            seen.insert(POOL);
+        }
+        if setup.declares_name {
+            seen.insert(WEB_TO_OUTSIDE);
+        }
+        Self {
+            setup,
+            index: Arc::new(world.index()),
+            world,
+            store: Store { now: START, ..Store::default() },
+            agent: Agent::default(),
+            person: Person { known: seen.clone(), ..Person::default() },
+            recent: Vec::new(),
+            seen,
+            dropped: BTreeSet::new(),
+            learned: BTreeSet::new(),
+            directory: WEB_TO_DIRECTORY,
+        }
+    }
+
+    fn apply(&mut self, event: Event) {
+        self.store.now += 1;
+        match event {
+            Event::Call(WEB_TO_DIRECTORY) => self.call(self.directory),
+            Event::Call(call) => self.call(call),
+            Event::Visitors(count) => {
+                for number in 0..count {
+                    let [high, low] = number.to_be_bytes();
+                    let call = Call::needed(Host::at([198, 51, high, low]), Host::Pod("web"), 8080);
+                    self.call(Call { is_needed: self.setup.wants_visitors, ..call });
+                }
+            }
+            Event::Rollout(name) => self.start_pod(name),
+            Event::MoveServer => self.move_server(),
+            Event::Evaluate => self.agent.evaluate(&self.store, &self.index),
+            Event::Wait(seconds) => self.wait(seconds),
+            Event::RestartAgent => {
+                self.agent = Agent::default();
+                self.agent.arriving.clone_from(&self.recent);
+            }
+            Event::Follow => self.follow(),
+            Event::Protect => self.follow_until(Self::is_protected),
+            Event::Demote | Event::Suspend if !self.is_protected() => {}
+            Event::Demote => self.go_back(|view| {
+                let all: Vec<_> = view.objects().iter().collect();
+                workflow::demote(view, &all, Some(DemotionTarget::Monitor)).unwrap()
+            }),
+            Event::Suspend => {
+                self.go_back(|view| {
+                    let all: Vec<_> = view.objects().iter().collect();
+                    workflow::suspend(view, &all, &view.traffic.index).unwrap()
+                });
+                self.write(workflow::resume(&Vec::from_iter(self.view().objects())).unwrap());
+            }
+        }
+    }
+
+    fn call(&mut self, call: Call) {
+        if let Host::Pod(job) = call.client
+            && !self.world.is_running(job)
+        {
+            self.start_pod(job);
+        }
+        let now = self.store.now;
+        let denial = self.store.network.denial(call, now - self.setup.loading_time);
+        if denial.is_some() {
+            self.dropped.insert(call);
+        }
+        if matches!((call.client, call.server), (Host::Pod(_), Host::Pod(_)))
+            && self.policies().count() == 0
+        {
+            self.learned.insert(call);
+        }
+        self.person.known.insert(call);
+        let flow = flow(self.setup.plugin, call, denial, now);
+        self.recent.push(flow.clone());
+        self.agent.arriving.push(flow);
+    }
+
+    fn start_pod(&mut self, name: &'static str) {
+        self.world.start_pod(name, self.store.now);
+        self.index = Arc::new(self.world.index());
+        if self.setup.has_idle_pool && [POOL.client, POOL.server].contains(&Host::Pod(name)) {
+            self.call(POOL);
+            // The advice for a restart says to look for violations after it.
+            self.wait(1);
+        }
+    }
+
+    fn move_server(&mut self) {
+        if !self.is_protected() || !self.person.has_answered(self.directory) {
+            return;
+        }
+        self.wait(200);
+        // Only a drop shows that a hidden address has changed.
+        if self.is_protected() {
+            self.directory.server =
+                Host::Outside((self.directory.server.address().to_bits() + 1).into());
+            self.call(self.directory);
+            self.wait(10);
+        }
+    }
+
+    fn wait(&mut self, seconds: i64) {
+        self.agent.evaluate(&self.store, &self.index);
+        self.agent.write(&mut self.store, &self.index);
+        self.reconcile();
+        self.seen.extend(&self.person.known);
+        self.check_drops();
+        self.store.now += seconds;
+        self.recent.retain(|flow| flow.time > Some(Timestamp::from_seconds(self.store.now - 60)));
+        if self.recent.is_empty() {
+            self.world.end_jobs();
+            self.index = Arc::new(self.world.index());
+        }
+        self.reconcile();
+    }
+
+    fn check_drops(&mut self) {
+        let mut dropped = mem::take(&mut self.dropped);
+        // Calico reports this stranger as it reports the allowed server. It may be taken for that
+        // server's late drop, and is asked about again if it may be that server's outage.
+        let is_ambiguous =
+            self.setup.plugin == Plugin::Calico && self.person.has_answered(WEB_TO_DIRECTORY);
+        if is_ambiguous && dropped.remove(&WEB_TO_STRANGER) {
+            self.person.answered.retain(|(call, _)| *call != WEB_TO_STRANGER);
+        }
+        dropped.retain(|call| self.is_denied(*call) && !self.has_blocked(*call));
+        if dropped.is_empty() {
+            return;
+        }
+        let view = self.view();
+        let rows = workflow::undecided_in_namespace(&view, NAMESPACE, &view.traffic);
+        dropped.retain(|call| !rows.iter().any(|row| stands_for(row, *call)));
+        assert!(dropped.is_empty(), "every drop is a row: {dropped:?} has none");
+    }
+
+    /// Whether the person has kept a row blocked that names the call.
+    fn has_blocked(&self, call: Call) -> bool {
+        self.person.blocked.iter().any(|row| stands_for(row, call))
+            && !(call == self.directory && self.person.has_answered(WEB_TO_DIRECTORY))
+    }
+
+    fn reconcile(&mut self) {
+        let is_due = |end: jiff::Timestamp| end.as_second() <= self.store.now;
+        let has_ended = self.policies().filter_map(lifecycle::end_of_trial).any(is_due);
+        let was_protected = self.is_protected();
+        self.agent.reconcile(&mut self.store, &self.index);
+        if has_ended {
+            self.check_open();
+        } else {
+            assert_eq!(self.is_protected(), was_protected, "a trial ends only by a real outage");
+        }
+    }
+
+    fn go_back(&mut self, verb: impl FnOnce(&View) -> Plan) {
+        let before = self.view();
+        self.write(verb(&before));
+        self.check_open();
+        for stored in before.objects() {
+            let after = &self.store.objects[&stored.object.key()];
+            assert!(after.body() == stored.object.body(), "the way back works: rules have changed");
+        }
+    }
+
+    fn check_open(&self) {
+        let denied = CALLS.iter().find(|call| self.is_denied(**call));
+        assert_eq!(denied, None, "the way back works");
+    }
+
+    fn follow_until(&mut self, is_done: impl Fn(&Self) -> bool) {
+        for _ in 0..MAX_COMMANDS {
+            self.wait(10);
+            if is_done(self) {
+                return;
+            }
+            self.follow();
+        }
+        panic!("advice ends: not after {MAX_COMMANDS} commands");
+    }
+
+    fn follow(&mut self) {
+        let view = self.view();
+        if self.is_protected() {
+            let result = workflow::confirm_namespace(&view, NAMESPACE, &view.traffic);
+            return self.follow_advice(result.unwrap());
+        }
+        let monitor = PromoteRequest::default();
+        let protect = PromoteRequest {
+            mode: Mode::Protect,
+            revert_after: Some(600),
+            adds_default_deny: true,
+            ..monitor.clone()
+        };
+        match workflow::protect_namespace(&view, NAMESPACE, &protect, &view.traffic) {
+            Ok(result) => self.follow_advice(result),
+            Err(error) => {
+                let hint = error.hint.to_string();
+                assert!(hint.contains("promote namespace/shop first"), "advice ends: {error}");
+                let result = workflow::monitor_namespace(&view, NAMESPACE, &monitor, &view.traffic);
+                self.write(result.unwrap().plan);
+            }
+        }
+        if self.is_protected() {
+            for call in self.seen.iter().filter(|call| self.is_denied(**call)) {
+                let was_asked = self.person.asked.iter().any(|row| stands_for(row, *call));
+                assert!(was_asked, "asked before cut: {call:?}");
+                assert!(
+                    !(call.is_needed && self.person.has_answered(*call)),
+                    "allowed, and cut: {call:?}"
+                );
+            }
+        }
+    }
+
+    fn follow_advice(
+        &mut self,
+        NamespacePlan { plan, undecided, missing_time, .. }: NamespacePlan,
+    ) {
+        for connection in &undecided {
+            let answer = self.person.answer(&self.view(), connection);
+            self.write(answer);
+        }
+        if !undecided.is_empty() {
+            return;
+        }
+        if !plan.has_errors() {
+            return self.write(plan);
+        }
+        let mut restarted = BTreeSet::new();
+        for (key, check) in plan.failed_checks() {
+            let has_advice =
+                [CheckName::Window, CheckName::Quiet, CheckName::Restart].contains(&check.name);
+            assert!(has_advice, "advice ends: {key} needs an override: {check:?}");
+            let hint = check.hint.as_ref().unwrap().to_string();
+            restarted.extend(
+                DEPLOYMENTS.iter().filter(|name| hint.contains(&format!("deployment/{name}"))),
+            );
+        }
+        for name in restarted {
+            self.apply(Event::Rollout(name));
+        }
+        self.wait(missing_time.max(3_600));
+    }
+
+    fn write(&mut self, plan: Plan) {
+        self.store.apply(plan);
+        self.reconcile();
+    }
+
+    fn view(&self) -> View {
+        let mut view = self.store.view(self.world.index());
+        if self.setup.declares_name {
+            view.traffic.declared.push(DeclaredConnection {
+                client: EndpointPattern::from_workload(&workload("web")),
+                server: EndpointPattern::DomainName(DECLARED_NAME.to_owned()),
+                transport: (Protocol::Tcp, WEB_TO_OUTSIDE.port),
+                host: DeclaredHost::Names(vec![DECLARED_NAME.to_owned()], Vec::new()),
+                place: "SMS_URL".to_owned(),
+                certainty: Certainty::Certain,
+                is_port_guessed: false,
+            });
+        }
+        view
+    }
+
+    fn policies(&self) -> impl Iterator<Item = &Resource> {
+        self.store.objects.values().filter(|object| object.as_policy().is_some())
+    }
+
+    fn is_protected(&self) -> bool {
+        self.policies().filter_map(Resource::mode).min() == Some(Mode::Protect)
+    }
+
+    /// Whether the network denies the call, once it has loaded all policies.
+    fn is_denied(&self, call: Call) -> bool {
+        self.store.network.denial(call, self.store.now).is_some()
+    }
+}

@@ -1,0 +1,100 @@
+//! Simulates the life of a namespace, from its first flow to a confirmed protect mode.
+//!
+//! The real learner, verbs and reconcilers run on a clock of their own. `life.rs` has the events, and
+//! the guarantees that hold after any sequence of them. `PROPTEST_CASES` sets the number of lives.
+#![cfg(test)]
+
+use proptest::prelude::*;
+use rstest::rstest;
+
+use crate::life::Event::{
+    Call, Demote, Evaluate, Follow, MoveServer, Protect, RestartAgent, Rollout, Suspend, Visitors,
+    Wait,
+};
+use crate::life::{Event, Life};
+use crate::world::{
+    BACKUP_TO_OUTSIDE, MIGRATION, WEB_TO_DIRECTORY, WEB_TO_RECORDS, WEB_TO_STRANGER,
+};
+use crate::world::{CALLS, DEPLOYMENTS, Plugin, Setup};
+
+mod agent;
+mod life;
+mod network;
+mod person;
+mod store;
+mod world;
+
+const CILIUM: Setup = Setup {
+    plugin: Plugin::Cilium,
+    loading_time: 0,
+    has_idle_pool: false,
+    declares_name: false,
+    wants_visitors: true,
+};
+const CALICO: Setup = Setup { plugin: Plugin::Calico, ..CILIUM };
+
+fn setup() -> impl Strategy<Value = Setup> {
+    let plugin = prop_oneof![Just(Plugin::Cilium), Just(Plugin::Calico)];
+    (plugin, 0..45_i64, any::<[bool; 3]>()).prop_map(
+        |(plugin, loading_time, [has_idle_pool, declares_name, wants_visitors])| Setup {
+            plugin,
+            loading_time,
+            has_idle_pool,
+            // Cilium would get a rule for the name, and this network resolves none.
+            declares_name: declares_name && plugin == Plugin::Calico,
+            wants_visitors,
+        },
+    )
+}
+
+fn event() -> impl Strategy<Value = Event> {
+    prop_oneof![
+        40 => prop::sample::select(&CALLS[..]).prop_map(Call),
+        20 => Just(Follow),
+        16 => prop::sample::select(&[10, 30, 200, 700][..]).prop_map(Wait),
+        8 => Just(Evaluate),
+        8 => Just(Protect),
+        4 => Just(RestartAgent),
+        3 => prop::sample::select(&DEPLOYMENTS[..]).prop_map(Rollout),
+        3 => Just(MoveServer),
+        2 => Just(Demote),
+        2 => Just(Suspend),
+        3 => prop_oneof![20 => 1..15_u16, 1 => Just(120)].prop_map(Visitors),
+    ]
+}
+
+fn config() -> ProptestConfig {
+    let config = ProptestConfig { failure_persistence: None, ..ProptestConfig::default() };
+    let is_chosen = std::env::var_os("PROPTEST_CASES").is_some();
+    ProptestConfig {
+        cases: if is_chosen { config.cases } else { 64 },
+        max_shrink_iters: 256,
+        ..config
+    }
+}
+
+proptest! {
+    #![proptest_config(config())]
+
+    #[test]
+    fn the_guarantees_hold_in_any_life(setup in setup(), events in prop::collection::vec(event(), 0..24)) {
+        Life::run(setup, &events);
+    }
+}
+
+#[rstest]
+#[case::nothing_happens(CILIUM, &[])]
+#[case::a_job_ran_before_the_promotion(CILIUM, &[Call(BACKUP_TO_OUTSIDE), Wait(10)])]
+#[case::a_job_has_gone(CILIUM, &[Follow, Call(MIGRATION), Wait(700), Wait(10)])]
+#[case::a_pool_is_idle(Setup { has_idle_pool: true, ..CILIUM }, &[])]
+#[case::a_declared_name_needs_a_network(Setup { declares_name: true, ..CALICO }, &[])]
+#[case::many_clients_are_wanted(CILIUM, &[Follow, Visitors(120)])]
+#[case::clients_exceed_every_list(CILIUM, &[Visitors(200), Wait(10), Visitors(300)])]
+#[case::many_clients_are_unwanted(Setup { wants_visitors: false, ..CILIUM }, &[Follow, Visitors(120), Protect, Visitors(120)])]
+#[case::a_flow_is_written_after_its_answer(CALICO, &[Follow, Call(WEB_TO_DIRECTORY), Wait(10), Call(WEB_TO_DIRECTORY), Evaluate, Follow])]
+#[case::a_drop_arrives_after_its_answer(CALICO, &[Protect, Call(WEB_TO_DIRECTORY), Wait(10), Call(WEB_TO_DIRECTORY), Follow])]
+#[case::a_rule_is_loaded_late(Setup { loading_time: 30, ..CALICO }, &[Protect, Wait(40), Call(WEB_TO_RECORDS), Wait(10), Follow, Wait(10), Call(WEB_TO_RECORDS)])]
+#[case::a_server_moves_after_an_ack(CALICO, &[Call(WEB_TO_DIRECTORY), Protect, Call(WEB_TO_STRANGER), Wait(200), Call(WEB_TO_STRANGER), Wait(10), Follow, Follow, MoveServer])]
+fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
+    Life::run(setup, events);
+}

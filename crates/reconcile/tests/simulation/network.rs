@@ -1,0 +1,115 @@
+//! The network plugin: the interpreter decides about each call, and a flow reports it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use netenf_learn::{
+    Direction, DropReason, Entities, Event, FlowEndpoint, Network as HiddenNetwork, Observation,
+    PodName, Provider, ReportedIdentity, Reporter, TcpFlags, Timestamp, Transport, Verdict,
+};
+use netenf_objects::Index;
+use netenf_objects::object::parse_object;
+use netenf_policy::{Connection, Endpoint, PodEndpoint, Policy, Protocol};
+use netenf_proposals::native_policy::NativePolicy;
+
+use crate::world::{Call, Host, Plugin, workload};
+
+/// Each version of each NetworkPolicy, with the time at which it was written.
+#[derive(Default)]
+pub(crate) struct Network(BTreeMap<String, Vec<Version>>);
+
+struct Version {
+    written_at: i64,
+    /// `None` if it was deleted.
+    policy: Option<Arc<Policy>>,
+}
+
+impl Network {
+    pub(crate) fn write(&mut self, name: &str, native: Option<&NativePolicy>, now: i64) {
+        let policy = native.map(|native| {
+            let object = parse_object("NetworkPolicy", serde_json::json!(native)).unwrap();
+            Index::of([object]).policies().next().cloned().unwrap()
+        });
+        self.0.entry(name.to_owned()).or_default().push(Version { written_at: now, policy });
+    }
+
+    /// The end that denies `call`, by the policies that were written until `time`.
+    #[expect(clippy::disallowed_types, reason = "the network must not share our evaluator")]
+    pub(crate) fn denial(&self, call: Call, time: i64) -> Option<Direction> {
+        let loaded = self.0.values().filter_map(|versions| {
+            versions.iter().rfind(|version| version.written_at <= time)?.policy.as_deref()
+        });
+        let explanation = netenf_policy::Policies::new(loaded).explain(&Connection {
+            source: endpoint(call.client),
+            destination: endpoint(call.server),
+            protocol: Protocol::Tcp,
+            port: call.port,
+        });
+        match (explanation.egress.is_allowed, explanation.ingress.is_allowed) {
+            (false, _) => Some(Direction::Egress),
+            (true, false) => Some(Direction::Ingress),
+            (true, true) => None,
+        }
+    }
+}
+
+/// What `plugin` reports about a call.
+pub(crate) fn flow(plugin: Plugin, call: Call, denial: Option<Direction>, now: i64) -> Observation {
+    let [source, destination] = [call.client, call.server].map(|host| reported(plugin, host));
+    let direction = denial.unwrap_or(match call.server {
+        Host::Pod(_) => Direction::Ingress,
+        Host::Outside(_) => Direction::Egress,
+    });
+    let flow = match plugin {
+        Plugin::Cilium => Observation {
+            transport: Transport::Tcp(TcpFlags::SYN),
+            source_port: u16::try_from(32_768 + now % 20_000).ok(),
+            reply: Some(false),
+            ..Observation::new(Provider::Hubble, Event::PolicyVerdict, source, destination)
+        },
+        Plugin::Calico => Observation {
+            transport: Transport::Tcp(TcpFlags::NONE),
+            reporter: Some(direction.subject_and_peer(Reporter::Source, Reporter::Destination).0),
+            connection_key: Some(now.unsigned_abs()),
+            ..Observation::new(Provider::Goldmane, Event::Connection, source, destination)
+        },
+    };
+    Observation {
+        time: Some(Timestamp::from_seconds(now)),
+        destination_port: Some(call.port),
+        direction: Some(direction),
+        verdict: denial.map_or(Verdict::Forwarded, |_| Verdict::Dropped),
+        drop_reason: denial.map(|_| DropReason::Policy),
+        ..flow
+    }
+}
+
+fn endpoint(host: Host) -> Endpoint {
+    let Host::Pod(name) = host else { return Endpoint::Address(host.address().into()) };
+    Endpoint::Pod(PodEndpoint {
+        labels: [("app", name)].into_iter().collect(),
+        addresses: vec![host.address().into()],
+        ..Index::default().pod_in(&workload(name).namespace)
+    })
+}
+
+fn reported(plugin: Plugin, host: Host) -> FlowEndpoint {
+    let mut identity = ReportedIdentity::default();
+    match (host, plugin) {
+        (Host::Pod(name), _) => {
+            identity.namespace = Some(workload(name).namespace);
+            identity.labels = vec![("app".into(), name.into())];
+            identity.pod = Some(match plugin {
+                Plugin::Cilium => PodName::Exact(format!("{name}-pod").into()),
+                Plugin::Calico => PodName::Generated(format!("{name}-").into()),
+            });
+        }
+        (Host::Outside(_), Plugin::Cilium) => identity.entities = Entities::WORLD,
+        (Host::Outside(address), Plugin::Calico) if address.is_private() => {
+            identity.network = Some(HiddenNetwork::Private);
+        }
+        (Host::Outside(_), Plugin::Calico) => identity.network = Some(HiddenNetwork::Public),
+    }
+    let address = (plugin == Plugin::Cilium).then(|| host.address().into());
+    FlowEndpoint { identity: Arc::new(identity), address, names: Vec::new() }
+}

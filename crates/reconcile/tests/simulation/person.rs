@@ -1,0 +1,82 @@
+//! A person who knows which calls are needed, and who runs only the printed advice.
+
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use netenf_analysis::query::qualified_name;
+use netenf_workflow::{
+    self as workflow, AcknowledgeRequest, AllowBy, AllowRequest, Connection, ConnectionRef, Plan,
+};
+
+use crate::store::View;
+use crate::world::{Call, DECLARED_NAME, Host, WEB_TO_OUTSIDE, workload};
+
+#[derive(Default)]
+pub(crate) struct Person {
+    /// The calls that were made or declared.
+    pub(crate) known: BTreeSet<Call>,
+    pub(crate) asked: Vec<Connection>,
+    pub(crate) blocked: Vec<Connection>,
+    /// Each call that has its answer, with the ID of the question.
+    pub(crate) answered: BTreeSet<(Call, String)>,
+}
+
+impl Person {
+    /// Allows the connection if a needed call lacks its answer, and otherwise keeps it blocked.
+    pub(crate) fn answer(&mut self, view: &View, connection: &Connection) -> Plan {
+        let id = connection.id().to_owned();
+        let mut calls: Vec<_> =
+            self.known.iter().copied().filter(|call| stands_for(connection, *call)).collect();
+        self.asked.push(connection.clone());
+        calls.retain(|call| !self.answered.contains(&(*call, id.clone())));
+        assert!(!calls.is_empty(), "asked once: {connection} has its answer already");
+        let is_needed = calls.iter().any(|call| call.is_needed);
+        calls.retain(|call| call.is_needed == is_needed);
+        self.answered.extend(calls.iter().map(|call| (*call, id.clone())));
+
+        let chosen = [ConnectionRef::Id(id)];
+        let plan = if is_needed {
+            let networks: Vec<_> =
+                calls.iter().map(|call| IpAddr::from(call.server.address()).into()).collect();
+            let by = match connection.opening().flags() {
+                Some([]) => AllowBy::Narrowest,
+                Some(["--any"]) => AllowBy::Any(&[]),
+                Some(["--cidr", _]) => AllowBy::Networks(&networks),
+                _ => panic!("advice ends: no command allows {connection}"),
+            };
+            workflow::allow(
+                view,
+                Some(&view.traffic),
+                AllowRequest { connections: &chosen, by, namespace: None },
+            )
+        } else {
+            self.blocked.push(connection.clone());
+            let request = AcknowledgeRequest {
+                connections: Some(&chosen),
+                reason: Some("unwanted"),
+                ..AcknowledgeRequest::default()
+            };
+            workflow::acknowledge(view, Some(&view.traffic), &request)
+        };
+        plan.unwrap_or_else(|error| panic!("advice ends: {connection}: {error}"))
+    }
+
+    pub(crate) fn has_answered(&self, call: Call) -> bool {
+        self.answered.iter().any(|(known, _)| *known == call)
+    }
+}
+
+/// Whether a reader recognizes `call` in the row.
+pub(crate) fn stands_for(connection: &Connection, call: Call) -> bool {
+    let is_named = |host: Host, text: &str| match host {
+        Host::Pod(name) => text == qualified_name(&workload(name)),
+        Host::Outside(address) => {
+            let network = if address.is_private() { "network/pvt" } else { "network/pub" };
+            ["world", network, &format!("external/{address}")].contains(&text)
+                || (call == WEB_TO_OUTSIDE && text.ends_with(DECLARED_NAME))
+        }
+    };
+    connection.ports() == format!("{}/TCP", call.port)
+        && is_named(call.client, connection.client())
+        && is_named(call.server, connection.server())
+}

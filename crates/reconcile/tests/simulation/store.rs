@@ -1,0 +1,174 @@
+//! The API server, and what the plugin reads from it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
+use netenf_api::Violation;
+use netenf_learn::proposal::ObservedEdge;
+use netenf_objects::Index;
+use netenf_proposals::lifecycle::{
+    Change, Decisions, Resource, ResourceKey, Revision, Stored, Version,
+};
+use netenf_proposals::native_policy::NativePolicy;
+use netenf_reconcile::{ManagedObject, Step};
+use netenf_workflow::{Plan, RequestError, StoreView};
+
+use crate::network::Network;
+use crate::world::{NAMESPACE, time};
+
+#[derive(Default)]
+pub(crate) struct Store {
+    /// The clock, in seconds.
+    pub(crate) now: i64,
+    pub(crate) objects: BTreeMap<ResourceKey, Resource>,
+    pub(crate) native: BTreeMap<String, NativePolicy>,
+    pub(crate) network: Network,
+    pub(crate) tables: Tables,
+    /// The names of the objects that wait for the reconciler.
+    pub(crate) queue: BTreeSet<String>,
+}
+
+/// The cluster as one command reads it.
+pub(crate) struct View {
+    objects: Vec<Stored>,
+    pub(crate) traffic: RecordedTraffic,
+    edges: Vec<ObservedEdge>,
+    now: i64,
+}
+
+impl Store {
+    pub(crate) fn view(&self, index: Index) -> View {
+        let stored = |object: &Resource| Stored {
+            object: object.clone(),
+            version: Version::new(""),
+            location: String::new(),
+            unknown_fields: Vec::new(),
+        };
+        let objects: Vec<_> = self.objects.values().map(stored).collect();
+        let traffic =
+            RecordedTraffic::of_cluster(&objects, &self.tables, index, Some(time(self.now).0));
+        let edges = [&traffic.edges[..], &traffic.denied].concat();
+        View { objects, traffic, edges, now: self.now }
+    }
+
+    /// The proposal and the policy with this name.
+    pub(crate) fn named(&self, name: &str) -> [Option<&Resource>; 2] {
+        let key = ResourceKey::policy(NAMESPACE, name);
+        [self.objects.get(&key.counterpart()), self.objects.get(&key)]
+    }
+
+    /// Writes as the plugin does: the changes of a status go to the agent in an annotation.
+    pub(crate) fn apply(&mut self, plan: Plan) {
+        for change in plan.operations {
+            match change {
+                Change::Create(object) | Change::Convert { object, .. } => self.create(object),
+                Change::Replace { mut object, .. } => {
+                    Decisions::between(&self.objects[&object.key()], &object).annotate(&mut object);
+                    self.replace(object);
+                }
+                Change::Delete { key, .. } => drop(self.objects.remove(&key)),
+            }
+        }
+    }
+
+    pub(crate) fn execute(&mut self, step: Step) {
+        match step {
+            Step::Create(ManagedObject::CustomResource(object)) => self.create(object),
+            Step::Replace(ManagedObject::CustomResource(object)) => self.replace(object),
+            Step::ReplaceStatus(object) => {
+                self.insert(with_status(self.objects[&object.key()].clone(), Some(&object)));
+            }
+            Step::Delete(ManagedObject::CustomResource(object)) => {
+                self.objects.remove(&object.key());
+                self.queue.insert(object.key().name);
+            }
+            Step::Create(ManagedObject::Native(native))
+            | Step::Replace(ManagedObject::Native(native)) => {
+                let name = native.metadata.name.clone().unwrap();
+                self.network.write(&name, Some(&native), self.now);
+                self.native.insert(name, *native);
+            }
+            Step::Delete(ManagedObject::Native(native)) => {
+                let name = native.metadata.name.unwrap();
+                self.network.write(&name, None, self.now);
+                self.native.remove(&name);
+            }
+            Step::ExportAcknowledgements(_) | Step::Event(_) => {}
+        }
+    }
+
+    fn create(&mut self, mut object: Resource) {
+        let metadata = object.metadata_mut();
+        metadata.uid.clone_from(&metadata.name);
+        metadata.generation = Some(1);
+        metadata.creation_timestamp = Some(time(self.now));
+        self.insert(with_status(object, None));
+    }
+
+    fn replace(&mut self, mut object: Resource) {
+        let stored = &self.objects[&object.key()];
+        let change = i64::from(!stored.has_same_spec(&object));
+        object.metadata_mut().generation = stored.metadata().generation.map(|last| last + change);
+        self.insert(with_status(object, Some(stored)));
+    }
+
+    fn insert(&mut self, object: Resource) {
+        self.queue.insert(object.key().name);
+        self.objects.insert(object.key(), object);
+    }
+}
+
+impl StoreView for View {
+    type Error = RequestError;
+
+    fn objects(&self) -> &[Stored] {
+        &self.objects
+    }
+
+    fn is_cluster(&self) -> bool {
+        true
+    }
+
+    fn is_dry_run(&self) -> bool {
+        false
+    }
+
+    fn now(&self) -> Time {
+        time(self.now)
+    }
+
+    fn author(&self) -> Option<String> {
+        None
+    }
+
+    fn revisions(&self, _: &ResourceKey) -> Result<Vec<Revision>, RequestError> {
+        Ok(Vec::new())
+    }
+
+    fn traffic(&self) -> Result<RecordedTraffic, RequestError> {
+        unreachable!("the verbs of a namespace get the traffic as an argument")
+    }
+
+    fn edges(&self) -> Result<&[ObservedEdge], RequestError> {
+        Ok(&self.edges)
+    }
+
+    fn denied_by_others(&self) -> Result<Vec<Violation>, RequestError> {
+        Ok(Vec::new())
+    }
+}
+
+fn with_status(mut object: Resource, from: Option<&Resource>) -> Resource {
+    match &mut object {
+        Resource::Proposal(proposal) => {
+            Arc::make_mut(proposal).status =
+                from.and_then(|from| from.as_proposal()?.status.clone());
+        }
+        Resource::Policy(policy) => {
+            Arc::make_mut(policy).status = from.and_then(|from| from.as_policy()?.status.clone());
+        }
+    }
+    object
+}
