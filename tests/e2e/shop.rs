@@ -76,7 +76,15 @@ fn protect_the_shop(enforcer: Enforcer, flags: &str) {
     await_learned(&user, &["nodeport/shop/web", "external/", "worker", "-> shop/deployment/cache"]);
     let protect = monitor(&mut transcript);
     let sessions = sessions(&user);
-    let confirm = decide_and_protect(&mut transcript, &protect);
+    let confirm = thread::scope(|scope| {
+        // Flows from before each answer arrive after it.
+        let person = scope.spawn(|| decide_and_protect(&mut transcript, &protect));
+        while !person.is_finished() {
+            let _ = shell(&user, "deployment/api", &format!("nc -w 3 {} -e true", OUTSIDE[0]));
+            let _ = visit(&user);
+        }
+        person.join().unwrap()
+    });
     wait("the application works in the trial", || visit(&user).is_ok());
     transcript.run(&format!("{confirm} --wait 5s"), 0);
     assert!(transcript.lines <= MAX_LINES, "{} lines:\n{}", transcript.lines, transcript.text);
