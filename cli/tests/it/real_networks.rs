@@ -159,7 +159,7 @@ fn allow_names_the_id_at_the_other_end() {
     let client = environment.uncovered_id("deployment-worker-egress", "Unanswered");
     let allow = |id| environment.run(&format!("allow {id} -A --dir policies")).stderr;
     let output = allow(&client);
-    let [arguments] = &Vec::from_iter(advice(&output))[..] else { panic!("{output}") };
+    let [arguments] = &advice(&output).collect::<Vec<_>>()[..] else { panic!("{output}") };
     assert!(
         environment
             .run_ok(&format!("allow {arguments}"))

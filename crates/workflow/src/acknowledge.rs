@@ -74,7 +74,7 @@ pub fn acknowledge(
             .selector
             .is_none_or(|selector| selector.matches(&label_selector::labels(&stored.object)))
     });
-    let mut violations = stored_violations(&Vec::from_iter(policies));
+    let mut violations = stored_violations(&policies.collect::<Vec<_>>());
     violations.retain(|violation| request.filter.matches(violation));
     let mut errors = Vec::new();
     for violation in violation::choose(store, &violations, request, &mut errors) {

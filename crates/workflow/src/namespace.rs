@@ -199,7 +199,7 @@ pub fn confirm_namespace(
         .iter()
         .map(|stored| &stored.object)
         .filter(|object| object.key().namespace == namespace);
-    table.add_cut_drops(&Vec::from_iter(all), store.objects(), traffic);
+    table.add_cut_drops(&all.collect::<Vec<_>>(), store.objects(), traffic);
     let undecided = table.undecided(is_among(store, namespace, &neighbors));
     stored.retain(|stored| stored.object.as_policy().is_some());
     // A person may have opened new workloads on purpose, by demoting their default-deny.

@@ -69,7 +69,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
         let world = PeerRef { kind: Some("NodePort".to_owned()), ..PeerRef::default() };
         let joined = from_outside
             .map(|(_, row)| Row::new([world.clone(), row.server.clone()], row.protocol, row.port));
-        for row in Vec::from_iter(joined) {
+        for row in joined.collect::<Vec<_>>() {
             table.get_or_insert(row);
         }
 
@@ -131,7 +131,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
     fn find_id(&self, id: &str) -> Result<(String, Vec<Row>), RequestError> {
         let found =
             self.by_id.range(id.to_owned()..).take_while(|(known, _)| is_id_match(known, id));
-        match Vec::from_iter(found)[..] {
+        match found.collect::<Vec<_>>()[..] {
             [(id, keys)] => {
                 let rows = keys.iter().map(|key| self.with_both_ends(&self.table.rows()[key]));
                 Ok((id.clone(), rows.collect()))

@@ -141,7 +141,7 @@ impl Successes {
             edge.skipped.is_none()
                 && servers.contains(&(namespace.as_ref().and(name.as_deref()), Some(edge.port)))
         });
-        for edge in Vec::from_iter(edges) {
+        for edge in edges.collect::<Vec<_>>() {
             let Some(times) = self.0.get_mut(&ConnectionKey::of_edge(edge)) else { continue };
             times.passed = times.passed.max(seconds(edge.last));
             if edge.count > 0 {

@@ -87,7 +87,7 @@ impl Answers {
                 }
                 // A mistyped CIDR must not lose the other answers.
                 Err(error) if matches!(answer, Answer::Networks(_)) => {
-                    global.reporter.send([Level::Error.message(error.describe(output::place()))])
+                    global.reporter.send([Level::Error.message(error.describe(output::place()))]);
                 }
                 Err(error) => return Err(error),
             }

@@ -41,7 +41,7 @@ fn call(client: &str, server: &str, port: u16, second: i64) -> ObservedEdge {
 
 fn table(passed: impl IntoIterator<Item = ObservedEdge>) -> SavedTable {
     let mut table = SavedTable::new(Timestamp(0));
-    table.add(&Vec::from_iter(passed), &[]);
+    table.add(&passed.into_iter().collect::<Vec<_>>(), &[]);
     table
 }
 
