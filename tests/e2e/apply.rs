@@ -13,7 +13,7 @@ fn gated_pods_start_and_only_declared_connections_work() {
     let Some(_release) = Release::shared() else { return };
     let shop = Namespace::create("applied");
     let words = format!(
-        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scheduling-gates --wait --timeout 3m"
+        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scheduling-gates --wait --timeout 6m"
     );
     let command = Background::start(Cluster::shared().admin().plugin(&words));
     wait("the workloads are applied", || command.text().contains("deployment/web applied"));
@@ -29,7 +29,7 @@ fn real_servers_from_a_kustomization_answer_behind_default_deny() {
     let Some(_release) = Release::shared() else { return };
     let (cluster, store) = (Cluster::shared(), Namespace::create("store"));
     cluster.load(&image::from_debian("servers").unwrap()).unwrap();
-    let words = format!("apply -k {REPOSITORY}/tests/e2e/store/prod --wait --timeout 3m");
+    let words = format!("apply -k {REPOSITORY}/tests/e2e/store/prod --wait --timeout 6m");
     let mut command = cluster.admin().plugin(&words);
     command.env("PATH", peer_program("kubectl").with_file_name(""));
     let command = Background::start(command);

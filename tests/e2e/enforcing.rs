@@ -45,6 +45,7 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
         enforcer: Enforcer::None,
         ..Options::default()
     };
+    let _turn = crate::lock_own_cluster();
     let user = User(Cluster::start(&Name::unique(), options).unwrap());
     user.install();
     user.kubectl(&format!("create -f {}", admin_policies.display())).unwrap();

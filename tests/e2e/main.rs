@@ -28,6 +28,7 @@ mod sockets;
 mod summary;
 
 use std::fmt::Debug;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use netenf_testkit::cluster::Cluster;
@@ -36,10 +37,17 @@ use serde_json::Value;
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-const TIMEOUT: Duration = Duration::from_mins(3);
+/// On two slow cores, a pod may take a minute to start, and some wait for each other.
+const TIMEOUT: Duration = Duration::from_mins(6);
 
 /// Checks take CPU from the cluster.
 const INTERVAL: Duration = Duration::from_millis(250);
+
+/// Lets the tests with a cluster of their own take turns. With four clusters, pods get no CPU time.
+fn lock_own_cluster() -> MutexGuard<'static, ()> {
+    static LOCK: Mutex<()> = Mutex::new(());
+    LOCK.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// Runs kubectl on the shared cluster.
 fn try_kubectl(words: &str) -> anyhow::Result<String> {

@@ -22,6 +22,7 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
         return;
     }
     let options = Options { nodes: 1, enforcer: Enforcer::None, ..Options::default() };
+    let _turn = crate::lock_own_cluster();
     let user = User(Cluster::start(&Name::unique(), options).unwrap());
     let _server = start_outside_server(&user);
     user.install();

@@ -58,6 +58,7 @@ fn four_commands_protect_it_on_cilium() {
 }
 
 fn protect_the_shop(enforcer: Enforcer, flags: &str) {
+    let _turn = crate::lock_own_cluster();
     let user = User(match std::env::var("NETENF_TEST_SHOP_CLUSTER") {
         Ok(name) => Cluster::open(&name.parse().unwrap()).unwrap(),
         Err(_) => {

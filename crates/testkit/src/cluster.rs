@@ -182,7 +182,7 @@ impl Cluster {
     pub fn await_workloads(&self, namespace: &str) -> anyhow::Result<()> {
         let kubectl = |words: &[&str]| self.admin.kubectl(&[words, &["-n", namespace]].concat());
         let kinds = "deployment,statefulset,daemonset";
-        kubectl(&["rollout", "status", kinds, "--timeout=3m"]).map(drop).with_context(|| {
+        kubectl(&["rollout", "status", kinds, "--timeout=6m"]).map(drop).with_context(|| {
             let pods = kubectl(&["get", "pods", "-o=wide"]).unwrap_or_default();
             let warnings = kubectl(&["events", "--types=Warning"]).unwrap_or_default();
             format!("the workloads in {namespace} are not ready:\n{pods}{warnings}")
