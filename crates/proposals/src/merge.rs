@@ -66,7 +66,8 @@ pub fn merge(
     let before = body_of(&merged, fresh.direction);
     let mut rules = known.rules.clone();
     rule::mark_refused(&mut rules, &before);
-    let mut decisions = rule::decide_all(&merged.spec, fresh, &rules, &before);
+    let mut decisions =
+        rule::decide_all(&merged.spec, fresh, &rules, &before, written_until(&known, last));
     let mut capacity = Capacity::of(&merged.spec, fresh.direction, rules.len(), *limits);
     rule::apply_limits(fresh, &mut decisions, &mut capacity);
     rule::write_rules(&mut merged.spec, fresh, &decisions);
@@ -195,6 +196,16 @@ pub fn clear_learned(stored: &WorkloadNetworkPolicyProposal) -> WorkloadNetworkP
     status.learned_until = None;
     status.last_new_rule = None;
     proposal
+}
+
+/// The time until which the agent has written every rule to the `status`, late flows included.
+fn written_until(
+    status: &WorkloadNetworkPolicyProposalStatus,
+    last: Option<learn::Timestamp>,
+) -> Option<learn::Timestamp> {
+    let written = status.learned_until.as_ref()?.0.as_second() + 1;
+    let before_late_flows = api_time(last?)?.0.as_second() - LAST_USE_PRECISION;
+    Some(learn::Timestamp::from_seconds(written.min(before_late_flows)))
 }
 
 fn clear_counts(rule: &mut RuleEvidence) {

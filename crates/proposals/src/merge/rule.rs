@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use netenf_api::{Direction, PeerRef, RuleEvidence, WorkloadNetworkPolicyProposalSpec};
+use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Evidence, Proposal, Provenance, RulePeer};
 
 use super::capacity::Capacity;
@@ -20,6 +21,8 @@ pub(super) enum RuleDecision {
     Present,
     /// Nothing: a person removed it.
     Refused,
+    /// Nothing: `prune` removed it, and it was not used since.
+    Pruned,
     /// It is added.
     New,
     /// It replaces this peer, which learning wrote when fewer of its pods were known.
@@ -47,14 +50,18 @@ pub(super) fn mark_refused(rules: &mut [RuleEvidence], body: &PolicyBody) {
 }
 
 /// Decides on each learned rule, in order. In `known`, refused rules are already marked.
+///
+/// A running agent keeps proposing what it has seen once. So a rule that was last used by
+/// `written_until`, and of which the status knows nothing, was pruned.
 pub(super) fn decide_all(
     spec: &WorkloadNetworkPolicyProposalSpec,
     fresh: &Proposal,
     known: &[RuleEvidence],
     body: &PolicyBody,
+    written_until: Option<Timestamp>,
 ) -> Vec<RuleDecision> {
     let known: Vec<KnownRule<'_>> = known.iter().map(KnownRule::of).collect();
-    fresh.evidence.iter().map(|one| decide(spec, one, &known, body)).collect()
+    fresh.evidence.iter().map(|one| decide(spec, one, &known, body, written_until)).collect()
 }
 
 fn decide(
@@ -62,6 +69,7 @@ fn decide(
     learned: &Evidence,
     known: &[KnownRule<'_>],
     body: &PolicyBody,
+    written_until: Option<Timestamp>,
 ) -> RuleDecision {
     let (port, peer) = ((learned.protocol, learned.port), render::peer(&learned.peer));
     // A rule that the body cannot express is not missing from it.
@@ -82,7 +90,12 @@ fn decide(
     if own.iter().any(is_refused) || known.iter().any(is_refused_in_part) {
         return RuleDecision::Refused;
     }
+    let is_unused = learned.count == 0
+        && learned.provenance != Provenance::Infrastructure
+        && learned.last.is_some()
+        && learned.last <= written_until;
     match own.first().map(|known| &known.allowed) {
+        None if is_unused => RuleDecision::Pruned,
         None => RuleDecision::New,
         // The rule is known and missing from the spec. How it was written is unknown, so it counts
         // as removed.
@@ -181,7 +194,10 @@ fn write_network_rules<'a>(
                     replace(rules, written, &peer);
                 }
             }
-            RuleDecision::Present | RuleDecision::Refused | RuleDecision::OverLimit => {}
+            RuleDecision::Present
+            | RuleDecision::Refused
+            | RuleDecision::Pruned
+            | RuleDecision::OverLimit => {}
         }
     }
 }

@@ -50,7 +50,8 @@ pub(super) fn merge_evidence(
                 add(known, rule);
             }
             None if *decision == RuleDecision::New
-                || (*decision != RuleDecision::OverLimit && capacity.reserve_entry()) =>
+                || (!matches!(decision, RuleDecision::OverLimit | RuleDecision::Pruned)
+                    && capacity.reserve_entry()) =>
             {
                 merged.push(rule);
             }
