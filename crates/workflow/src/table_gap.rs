@@ -51,12 +51,9 @@ fn checks(
         gaps.into_iter().flatten().map(|gap| check_gap(&namespace, gap, start)).collect();
     // The table has what a status has cut. A loss in the table fails its own check.
     let is_covered = gaps.is_some_and(|gaps| {
-        gaps.iter()
-            .all(|gap| gap.is_loss() || gap.cause == GapCause::Scan || !gap.ends_after(start))
+        gaps.iter().all(|gap| gap.is_loss() || gap.is_sample() || !gap.ends_after(start))
     });
-    let status = object.as_policy().and_then(|policy| policy.status.as_ref());
-    let truncated = status.and_then(|status| status.violations_truncated).filter(|_| !is_covered);
-    let count = usize::try_from(truncated.unwrap_or_default()).unwrap_or_default() + without_port;
+    let count = without_port + if is_covered { 0 } else { object.cut_violations() };
     if count > 0 {
         let hint = "look for them in the exported violations; accept with --accept traffic";
         checks.push(Check {
@@ -77,6 +74,7 @@ fn check_gap(namespace: &str, gap: &TableGap, start: i64) -> Check {
             "the agent writes it if its CRDs and roles are current, and it learns in this namespace"
         }
         (GapCause::Scan, _) => crate::table::ADVICE_FOR_SCAN,
+        (GapCause::ManyServers, _) => "allow these ports by a name, a wide --cidr or --any",
         (GapCause::Unreadable(_), _) => "use the roles and the plugin of the agent's version",
         (_, None) => "wait until the agent has replaced it, and then for --min-window",
         (_, Some(_)) if fails => "wait until the gap is older than --min-window",

@@ -40,6 +40,8 @@ pub enum GapCause {
     Full,
     /// One client called too many ports of one server. They are one question, which the others show.
     Scan,
+    /// One client called too many outside servers on one port, as a crawler does every day.
+    ManyServers,
 }
 
 impl TableGap {
@@ -57,8 +59,16 @@ impl TableGap {
     pub fn is_loss(&self) -> bool {
         match self.cause {
             GapCause::Deleted | GapCause::Damaged | GapCause::Full => true,
-            GapCause::Missing | GapCause::Unreadable(_) | GapCause::Scan => false,
+            GapCause::Missing
+            | GapCause::Unreadable(_)
+            | GapCause::Scan
+            | GapCause::ManyServers => false,
         }
+    }
+
+    /// Whether the table has other rows that stand for the missing ones.
+    pub fn is_sample(&self) -> bool {
+        matches!(self.cause, GapCause::Scan | GapCause::ManyServers)
     }
 
     pub(super) fn extend(&mut self, other: Self) {
@@ -81,6 +91,7 @@ impl fmt::Display for TableGap {
             GapCause::Deleted => write!(formatter, "{verb} deleted"),
             GapCause::Damaged => write!(formatter, "{verb} damaged"),
             GapCause::Scan => write!(formatter, "has only a part of a scan"),
+            GapCause::ManyServers => write!(formatter, "has only some outside servers of a client"),
             GapCause::Full => write!(formatter, "{verb} full"),
         }?;
         let named = self.ports.iter().take(MAX_PORTS);

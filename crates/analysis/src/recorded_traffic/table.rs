@@ -176,8 +176,7 @@ impl SavedTable {
         let oldest = shifted(row.edge.last, -RETENTION);
         while let Some(full) = quotas.exceeded_by(&row) {
             if !quotas.start_expiry(full) {
-                let is_scan = matches!(full, Quota::Ports { .. });
-                return self.leave_out(&row, if is_scan { GapCause::Scan } else { GapCause::Full });
+                return self.leave_out(&row, full.gap_cause());
             }
             let is_expired = |row: &Row| row.edge.last < oldest && full.includes(row);
             for (_, expired) in self.rows.extract_if(.., |_, row| is_expired(row)) {

@@ -278,6 +278,12 @@ impl Resource {
         status.into_iter().flat_map(netenf_api::WorkloadNetworkPolicyStatus::listed_violations)
     }
 
+    /// How often the status of a policy had no room for a violation that it may still lack.
+    pub fn cut_violations(&self) -> usize {
+        let cut = self.as_policy().and_then(|policy| policy.status.as_ref()?.violations_truncated);
+        usize::try_from(cut.unwrap_or_default()).unwrap_or_default()
+    }
+
     /// When learning began, and the time of the newest counted observation.
     pub fn learned_period(&self) -> (Option<&Time>, Option<&MicroTime>) {
         let since = || either!(self, object => object.status.as_ref()?.learned_since.as_ref());

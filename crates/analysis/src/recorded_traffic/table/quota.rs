@@ -3,6 +3,7 @@
 use foldhash::{HashMap, HashSet};
 use netenf_policy::Protocol;
 
+use super::GapCause;
 use super::row::{Row, is_outside, peer_key};
 
 /// The most rows of a table.
@@ -21,6 +22,12 @@ pub(super) enum Quota {
     Ports {
         client: u64,
         server: u64,
+        is_denied: bool,
+    },
+    /// The outside servers that one client calls on a port.
+    Servers {
+        client: u64,
+        port: (u16, Protocol),
         is_denied: bool,
     },
     /// The calls of one client.
@@ -47,6 +54,19 @@ impl Quota {
         Self::Clients { server, port, is_denied: *is_denied }
     }
 
+    /// The gap for the rows that exceed it.
+    pub(super) fn gap_cause(self) -> GapCause {
+        match self {
+            Self::Ports { .. } => GapCause::Scan,
+            Self::Servers { .. } => GapCause::ManyServers,
+            Self::Clients { .. }
+            | Self::Calls { .. }
+            | Self::Denied
+            | Self::Outside
+            | Self::All => GapCause::Full,
+        }
+    }
+
     pub(super) fn includes(self, row: &Row) -> bool {
         Self::all_of(row).any(|quota| quota == self)
     }
@@ -60,6 +80,11 @@ impl Quota {
         let quotas = [
             from_outside.then(|| Self::clients_of(row)),
             Some(Self::Ports { client, server, is_denied }),
+            to_outside.then_some(Self::Servers {
+                client,
+                port: (row.edge.port, row.edge.protocol),
+                is_denied,
+            }),
             Some(Self::Calls { client, is_denied }),
             if is_denied { Some(Self::Denied) } else { outside },
             Some(Self::All),
@@ -70,7 +95,8 @@ impl Quota {
     fn limit(self) -> usize {
         match self {
             Self::Clients { .. } | Self::Ports { .. } => 250,
-            Self::Calls { is_denied: true, .. } => 500,
+            Self::Servers { is_denied: true, .. } => 200,
+            Self::Servers { is_denied: false, .. } | Self::Calls { is_denied: true, .. } => 500,
             Self::Calls { is_denied: false, .. } | Self::Denied => 2_000,
             Self::Outside => 5_000,
             Self::All => MAX_ROWS,

@@ -106,6 +106,24 @@ fn a_scan_is_a_gap_and_displaces_nothing() {
 }
 
 #[test]
+fn a_crawler_leaves_room_for_its_other_calls_and_needs_no_override() {
+    let visit = |number, port| call("crawler", &format!("2001:db8::{number}"), port, number);
+    let visits: Vec<_> =
+        (0..3_000).flat_map(|number| [visit(number, 80), visit(number, 443)]).collect();
+    let mut table = table([]);
+    table.add(&visits, &visits);
+    let later = [call("crawler", "db", 5432, 4_000)];
+    table.add(&later, &later);
+    let table = SavedTable::decode(&table.encode()).unwrap();
+    assert_eq!((table.passed().count(), table.denied().count()), (1_001, 401));
+    assert!(
+        gaps(&table)[0]
+            .contains("some outside servers of a client: connections to 80/TCP, 443/TCP")
+    );
+    assert!(!table.gaps().iter().any(TableGap::is_loss));
+}
+
+#[test]
 fn a_full_table_has_a_gap_until_old_rows_make_room() {
     let mut table = table((0..10_000).map(|n| call(&format!("job-{n}"), "db", 5432, 0)));
     table.add(&[call("web", "db", 80, 60)], &[]);
