@@ -158,7 +158,7 @@ test-scale: toolchain ## Protecting 200 workloads beside 20, and learning a mill
 	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture --test-threads=1 ::scale::
 
 test-simulation: toolchain ## 10,000 simulated lives of a namespace, or LIVES; not part of `make test-all`
-	PROPTEST_CASES=$${LIVES:-10000} $(CARGO) test --locked $(ALL) --bins --test simulation -- any_life
+	CARGO_PROFILE_DEV_OPT_LEVEL=1 PROPTEST_CASES=$${LIVES:-10000} $(CARGO) test --locked $(ALL) --test simulation -- any_life
 
 test-audit: toolchain ## The audit of other projects' files with each application and each rule removed; not part of `make test-all`
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture audit::corpora::removal
