@@ -7,6 +7,7 @@ use std::time::Instant;
 
 use netenf_analysis::connection::bypass;
 use netenf_analysis::preflight::{enforcer_of, find_missed_pods, find_stale_rules};
+use netenf_analysis::recorded_traffic::SavedTable;
 use netenf_analysis::root_policy::{Reach, find_reach};
 use netenf_api::metadata::DNS_PROXY_ANNOTATION;
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
@@ -217,6 +218,17 @@ impl Enforcement {
         let has_changed = *last != new;
         *last = new;
         has_changed
+    }
+
+    /// Returns the steps that list the violations which the policy's status has cut.
+    pub(crate) fn restore_cut_violations(
+        &self,
+        policy: &WorkloadNetworkPolicy,
+        neighbors: &[Resource],
+        table: &SavedTable,
+    ) -> Vec<Step> {
+        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
+        reconcile::restore_cut_violations(policy, neighbors, table, &index)
     }
 
     /// Returns the steps that remove violations from the policy's status if the policy allows them

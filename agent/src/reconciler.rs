@@ -33,6 +33,7 @@ pub(crate) use event_budget::EventBudget;
 pub(crate) use events::workload_reference;
 pub(crate) use plan::Plan;
 
+mod cut_violations;
 mod event_budget;
 mod events;
 mod plan;
@@ -88,7 +89,15 @@ impl Reconciler {
         if self.has_unconfirmed_writes(key) {
             return Outcome::AwaitsChange { at_most: unconfirmed_writes::TIMEOUT };
         }
-        let Plan { steps, draft } = self.plan(key);
+        let Plan { mut steps, draft } = self.plan(key);
+        if steps.is_empty()
+            && let Some(policy) = self.policy_with_room(key)
+        {
+            match self.plan_cut_violations(&key.namespace, &policy).await {
+                Ok(restoring) => steps = restoring,
+                Err(outcome) => return outcome,
+            }
+        }
         if steps.is_empty() {
             return Outcome::Done;
         }

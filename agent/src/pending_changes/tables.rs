@@ -176,6 +176,16 @@ impl PendingTables {
         is_first && table.is_given_up
     }
 
+    /// Whether new rows of the namespace are about to be written.
+    pub(crate) fn has_new_rows(&self, namespace: &str) -> bool {
+        self.0.get(namespace).is_some_and(PendingTable::holds_back)
+    }
+
+    /// Whether the API server keeps refusing the table of the namespace.
+    pub(crate) fn is_given_up(&self, namespace: &str) -> bool {
+        self.0.get(namespace).is_some_and(|table| table.is_given_up)
+    }
+
     /// The number of tables that the API server keeps refusing.
     pub(crate) fn count_given_up(&self) -> usize {
         self.0.values().filter(|table| table.is_given_up).count()

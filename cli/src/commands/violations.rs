@@ -1,10 +1,13 @@
 //! `violations`: lists connections that policies deny, or would deny.
 
+use std::collections::BTreeSet;
+
 use clap::ValueEnum;
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation, deciding_rule};
 use netenf_api::{Violation, ViolationReason};
 use netenf_client::{ClientError, Connection};
+use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::connection::KeptBlocked;
 use netenf_proposals::render::learned_direction;
@@ -13,8 +16,7 @@ use netenf_proposals::text::{
 };
 use netenf_store::Stored;
 use netenf_workflow::{
-    ConnectionKey, StoreView as _, Successes, UncoveredConnections, allow_into, group_drops,
-    is_before_its_rule,
+    ConnectionKey, StoreView as _, Successes, Table, allow_into, group_drops, is_before_its_rule,
 };
 
 use crate::args::GlobalArgs;
@@ -31,6 +33,7 @@ use crate::wiring::session::Session;
 use crate::wiring::watch::WatchArgs;
 
 mod agent_drops;
+mod cut;
 mod direct;
 mod json;
 mod table;
@@ -203,7 +206,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let has_rows = args.is_for_people() && (hidden > 0 || !entries.is_empty());
     if !args.recording.is_given() && (has_rows || !has_violations) {
-        report_uncovered(&search.objects);
+        report_uncovered(&search.objects, &entries);
     }
     if args.exit_code && !search.objects.iter().any(|stored| stored.object.as_policy().is_some()) {
         report("warning: no policy is selected, so --exit-code checks nothing");
@@ -302,13 +305,10 @@ impl Args {
         objects: &[&'a Stored],
     ) -> Result<Found<'a>, CommandError> {
         if !self.recording.is_given() {
-            objects.iter().copied().for_each(warn_truncated);
+            let mut entries = violation_list::stored_violations(objects);
+            entries.extend(self.cut_violations(global, session, objects));
             let denials = drops::stored(global, session)?;
-            return Ok(Found {
-                entries: violation_list::stored_violations(objects),
-                denials,
-                ..Found::default()
-            });
+            return Ok(Found { entries, denials, ..Found::default() });
         }
         let index = self.recording.index()?;
         let ReadRecording { mut learner, summary, .. } =
@@ -409,25 +409,16 @@ impl Args {
 
 /// Reports the connections that the policies have taken over from their proposals without a rule.
 /// They are no violations until they are seen again, but protect mode blocks them too.
-fn report_uncovered(objects: &[&Stored]) {
+fn report_uncovered(objects: &[&Stored], shown: &[ListedViolation<'_>]) {
+    let shown = Table::of_violations(shown).questions();
+    let shown: BTreeSet<_> = shown.iter().map(netenf_workflow::Connection::id).collect();
     let objects = objects.iter().map(|stored| &stored.object);
     let policies = objects.filter(|object| object.as_policy().is_some());
-    let mut earlier = UncoveredConnections::default();
-    for policy in policies {
-        let listed: Vec<_> = policy
-            .violations()
-            .iter()
-            .map(|violation| Some(ConnectionKey::of_violation(policy, violation)))
-            .collect();
-        earlier.add(
-            policy,
-            policy
-                .uncovered()
-                .iter()
-                .filter(|item| !listed.contains(&ConnectionKey::of_item(policy, item))),
-        );
-    }
-    let count = earlier.count();
+    let questions = Table::listed(policies, &Index::default()).questions();
+    let count = questions
+        .iter()
+        .filter(|connection| !connection.is_violation() && !shown.contains(connection.id()))
+        .count();
     if count > 0 {
         let connections = pluralize(count, "earlier connection");
         report_advice(advice![
@@ -449,7 +440,7 @@ fn remove_acknowledged(
     let removed = entries.extract_if(.., |entry| {
         entry.acknowledged.is_some() || kept_blocked.contains(&connection_of(entry))
     });
-    netenf_workflow::group_by_connection(removed.map(|entry| (connection_of(&entry), ()))).len()
+    Table::of_violations(&removed.collect::<Vec<_>>()).questions().len()
 }
 
 /// The number of violations, and of the connections that their counts add up to.
@@ -458,15 +449,4 @@ fn total(entries: &[ListedViolation<'_>]) -> String {
     let connections = usize::try_from(connections).unwrap_or_default();
     let violations = pluralize(entries.len(), "violation");
     format!("{violations} with {}", pluralize(connections, "connection"))
-}
-
-/// Warns if the list of a policy is full and older violations are missing.
-fn warn_truncated(stored: &Stored) {
-    let status = stored.object.as_policy().and_then(|policy| policy.status.as_ref());
-    let truncated = status.and_then(|status| status.violations_truncated).unwrap_or_default();
-    if let Ok(truncated @ 1..) = usize::try_from(truncated) {
-        let missing = pluralize(truncated, "older violation");
-        let key = stored.object.key();
-        report(&escaped(&format!("warning: the list of {key} is full and lacks {missing}")));
-    }
 }

@@ -114,6 +114,14 @@ fn closes_both_directions_of_every_workload_after_a_decision_for_each_connection
 }
 
 #[test]
+fn violations_lists_more_than_a_status_holds() {
+    let environment = monitored();
+    learn_calls_of_db(&environment, 1_000..1_150);
+    let run = environment.run("violations --dir policies");
+    assert!(run.stdout.contains(" 150-ports ") && !run.stderr.contains("is full"), "{run}");
+}
+
+#[test]
 fn repeating_a_step_changes_nothing() {
     let environment = monitored();
     let before = environment.files("policies");

@@ -239,6 +239,7 @@ fn table_cells_have_no_spaces() {
     ----- stdout -----
     shop   ce8790c47   <unknown>   3   shop/deployment/web   external/a_b\u{7}(192.0.2.1)   TCP   egress   monitor   no-rule
     ----- stderr -----
+    note: using the objects of state.yaml, as learn did
     warning: the list of policy shop/deployment-web-egress is full and lacks 3 older violations
     ");
 }

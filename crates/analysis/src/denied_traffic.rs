@@ -30,12 +30,17 @@ pub fn find_denied(
     objects: &[&Resource],
     traffic: &RecordedTraffic,
 ) -> (Vec<DeniedTraffic>, Vec<Diagnostic>) {
-    find_denied_among(stored, objects, &traffic.index, &traffic.edges)
+    find_denied_among(
+        stored.iter().map(|stored| &stored.object),
+        objects,
+        &traffic.index,
+        &traffic.edges,
+    )
 }
 
 /// The same for other `edges` than those that passed.
-pub fn find_denied_among(
-    stored: &[Stored],
+pub fn find_denied_among<'a>(
+    stored: impl IntoIterator<Item = &'a Resource>,
     objects: &[&Resource],
     index: &Index,
     edges: &[ObservedEdge],
@@ -45,10 +50,11 @@ pub fn find_denied_among(
     let conflicts = monitor::name_conflicts(index, &policies).collect();
     let names: BTreeSet<(String, String)> =
         policies.iter().map(|policy| (policy.namespace.clone(), policy.name.clone())).collect();
-    policies.extend(monitored_policies(stored.iter().filter(|other| {
-        let key = other.object.key();
+    let others = stored.into_iter().filter(|other| {
+        let key = other.key();
         !names.contains(&(key.namespace, key.name))
-    })));
+    });
+    policies.extend(others.filter_map(monitored_policy));
     let mut denied = monitor::find_denied_traffic(index, &policies, edges);
     denied.retain(|traffic| names.contains(&traffic.policy));
     (denied, conflicts)

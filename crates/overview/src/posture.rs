@@ -1,12 +1,13 @@
 //! How each workload is protected, and what to do next about it.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use netenf_api::{Backend, Mode};
 use netenf_learn::wording::pluralize;
 use netenf_objects::Enforcer;
 use netenf_policy::{Direction, Policy, PolicyObject};
-use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
@@ -38,6 +39,7 @@ pub(crate) struct Status {
 pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Status> {
     let mut probes = Probes::new(cluster);
     let running = Running::new(cluster);
+    let questions = traffic.table.counts();
     let mut clients = vec![0; cluster.members.len()];
     for server in traffic.links.iter().filter_map(|link| link.members[1]) {
         clients[server] += 1;
@@ -49,7 +51,9 @@ pub(crate) fn statuses(cluster: &Cluster<'_>, traffic: &Traffic<'_>) -> Vec<Stat
             of_pods.min().unwrap_or(Posture::HostNetwork)
         });
         let steps = [(Direction::Ingress, ingress), (Direction::Egress, egress)];
-        let steps = steps.into_iter().filter_map(|side| next_step(cluster, &running, member, side));
+        let steps = steps
+            .into_iter()
+            .filter_map(|side| next_step(cluster, &running, &questions, member, side));
         let next = steps.min_by_key(|step| step.rank);
         Status { postures: Postures { ingress, egress }, next, clients }
     };
@@ -117,6 +121,7 @@ fn count(postures: impl Iterator<Item = Posture>) -> Counts {
 fn next_step(
     cluster: &Cluster<'_>,
     running: &Running<'_>,
+    questions: &BTreeMap<ResourceKey, usize>,
     member: &Member<'_>,
     (direction, posture): (Direction, Posture),
 ) -> Option<NextStep> {
@@ -151,11 +156,12 @@ fn next_step(
     {
         return Some(step);
     }
+    let undecided = resource.and_then(|object| questions.get(&object.key())).copied().unwrap_or(0);
     let (rank, reason, command) = match resource.map(|found| (found.mode(), found)) {
         Some((_, policy)) if policy.suspension().is_some() => {
             (0, format!("{side} is suspended"), stored(Subcommand::Promote, &["--resume"]))
         }
-        Some((Some(Mode::Monitor), policy)) => match policy.violations().len() {
+        Some((Some(Mode::Monitor), _)) => match undecided {
             0 => (
                 0,
                 format!("{side} is monitored without violations"),
@@ -163,27 +169,21 @@ fn next_step(
             ),
             count => (
                 2,
-                format!("{side} has {}", pluralize(count, "violation")),
+                format!("{side} has {}", pluralize(count, "undecided connection")),
                 stored(Subcommand::Diff, &[]),
             ),
         },
-        Some((None, proposal)) => {
-            match proposal.uncovered().iter().filter(|item| !item.accepted).count() {
-                0 => (
-                    1,
-                    format!("{side} has a proposal that covers its traffic"),
-                    stored(Subcommand::Promote, &[]),
-                ),
-                count => {
-                    let items = pluralize(count, "uncovered connection");
-                    (
-                        3,
-                        format!("{side} has a proposal with {items}"),
-                        stored(Subcommand::Diff, &[]),
-                    )
-                }
+        Some((None, _)) => match undecided {
+            0 => (
+                1,
+                format!("{side} has a proposal that covers its traffic"),
+                stored(Subcommand::Promote, &[]),
+            ),
+            count => {
+                let items = pluralize(count, "uncovered connection");
+                (3, format!("{side} has a proposal with {items}"), stored(Subcommand::Diff, &[]))
             }
-        }
+        },
         Some((Some(Mode::Protect), _)) | None if is_open_by_policies => {
             let command = explain_command(cluster, member);
             (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)

@@ -16,6 +16,7 @@ use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::time::observation_time;
 use netenf_policy::{Endpoint, MeshMode, Protocol, Rule};
 use netenf_proposals::render;
+use netenf_workflow::Table;
 
 use crate::cluster::Cluster;
 use crate::report::Window;
@@ -33,6 +34,8 @@ const STAND_IN_ADDRESSES: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 0);
 pub(crate) struct Traffic<'a> {
     pub(crate) links: Vec<Link<'a>>,
     pub(crate) window: Option<Window>,
+    /// What our own proposals and policies deny, and what a person has decided.
+    pub(crate) table: Table,
     /// The positions of the links that each rule matches, by the address of the rule.
     by_rule: HashMap<*const Rule, Vec<usize>>,
 }
@@ -122,7 +125,12 @@ impl<'a> Traffic<'a> {
                 windows.max_by_key(|window| window.seconds)
             }
         };
-        Self { links, window, by_rule }
+        Self {
+            links,
+            window,
+            table: Table::listed(input.context.resources, cluster.index),
+            by_rule,
+        }
     }
 
     /// The links that a rule matches, some of them more than once.

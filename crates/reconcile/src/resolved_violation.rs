@@ -48,8 +48,7 @@ pub fn clear_allowed_violations(state: ViolationState<'_>, index: &Index) -> Vec
     let mut cleared = policy.clone();
     let allowed = Allowed::new(policy, index);
     let is_resolved = |violation: &Violation| {
-        let own = successors.iter().find(|own| own.metadata.name == name_of_own_policy(violation));
-        own.into_iter().chain([policy]).any(|policy| is_before_its_rule(policy, violation))
+        is_before_own_rule(policy, successors.iter(), violation)
             || successes.has_recovered(policy, violation)
             || allowed.contains(violation)
     };
@@ -89,6 +88,16 @@ pub fn names_of_successors(policy: &WorkloadNetworkPolicy) -> BTreeSet<String> {
         .collect()
 }
 
+/// Whether the violation is older than its rule, in `policy` or in its workload's among `successors`.
+pub(super) fn is_before_own_rule<'a>(
+    policy: &'a WorkloadNetworkPolicy,
+    mut successors: impl Iterator<Item = &'a WorkloadNetworkPolicy>,
+    violation: &Violation,
+) -> bool {
+    let own = successors.find(|own| own.metadata.name == name_of_own_policy(violation));
+    own.into_iter().chain([policy]).any(|policy| is_before_its_rule(policy, violation))
+}
+
 fn name_of_own_policy(violation: &Violation) -> Option<String> {
     let direction = learned_direction(violation.direction);
     let (subject, _) = direction.subject_and_peer(&violation.source, &violation.dest);
@@ -96,7 +105,7 @@ fn name_of_own_policy(violation: &Violation) -> Option<String> {
 }
 
 /// Decides whether a policy allows a violation's traffic.
-struct Allowed<'a> {
+pub(super) struct Allowed<'a> {
     /// As the network plugin evaluates it.
     model: Option<Arc<Policy>>,
     in_force_since: Option<Time>,
@@ -108,7 +117,7 @@ struct Allowed<'a> {
 // === impl Allowed ===
 
 impl<'a> Allowed<'a> {
-    fn new(policy: &'a WorkloadNetworkPolicy, index: &'a Index) -> Self {
+    pub(super) fn new(policy: &'a WorkloadNetworkPolicy, index: &'a Index) -> Self {
         let key = crate::policy::policy_key(policy);
         let object = (ResourceKind::Policy.as_str(), &*key.namespace, &*key.name);
         Self {
@@ -121,7 +130,7 @@ impl<'a> Allowed<'a> {
         }
     }
 
-    fn contains(&self, violation: &Violation) -> bool {
+    pub(super) fn contains(&self, violation: &Violation) -> bool {
         let Some(port) = violation.dst_port else { return false };
         let is_under_these_rules =
             self.in_force_since.as_ref().is_some_and(|since| violation.last_seen >= *since);

@@ -63,7 +63,9 @@ pub use rollback::rollback;
 pub use selection::ConnectionRef;
 pub use store_view::StoreView;
 pub use suspend::{resume, suspend};
-pub use table::{Connection, Table, UncoveredConnections, allow_into, group_drops, workload_of};
+pub use table::{
+    Connection, CutViolations, Table, UncoveredConnections, allow_into, group_drops, workload_of,
+};
 pub use table_gap::table_warnings;
 pub use timing::{LOADING_TIME, Successes, is_before_its_rule};
 

@@ -193,7 +193,7 @@ pub fn confirm_namespace(
     let mut stored = objects_of(store, namespace);
     let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
     let objects = store.objects().iter().map(|stored| &stored.object);
-    let mut table = Table::with_traffic(objects, traffic);
+    let mut table = Table::with_labels(objects, &traffic.index, &traffic.edges);
     let all = store
         .objects()
         .iter()

@@ -57,10 +57,8 @@ impl<'a, S: StoreView> Selection<'a, S> {
     /// Without `traffic` it has only the rows that a status lists.
     pub(crate) fn new(store: &'a S, index: &'a Index, traffic: Option<&RecordedTraffic>) -> Self {
         let objects = store.objects().iter().map(|stored| &stored.object);
-        let mut table = match traffic {
-            Some(traffic) => Table::with_traffic(objects.clone(), traffic),
-            None => Table::listed(objects.clone(), index),
-        };
+        let edges = traffic.map_or(&[][..], |traffic| &traffic.edges);
+        let mut table = Table::with_labels(objects.clone(), index, edges);
         if let Some(traffic) = traffic {
             table.add_known(store.objects(), traffic);
         }

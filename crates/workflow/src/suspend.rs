@@ -16,6 +16,7 @@ use netenf_proposals::text::{Command, Subcommand, pluralize};
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
+use crate::table::Table;
 
 /// Suspends the `selected` policies, also those in monitor mode, which a sync may promote. One whose pods
 /// would stay isolated is refused, since that would deny more than before.
@@ -71,13 +72,13 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     for stored in selected.iter().filter(|stored| stored.object.suspension().is_some()) {
         let mut policy = stored.object.clone();
         policy.set_annotation(SUSPENDED_ANNOTATION, None);
-        if let count @ 1.. = policy.violations().len()
+        if let count @ 1.. = Table::listed([&policy], &Index::default()).questions().len()
             && policy.mode() == Some(Mode::Protect)
         {
             plan.warnings.push(Level::Warning.message(format!(
                 "{} has {}, which protect mode denies",
                 policy.key(),
-                pluralize(count, "violation")
+                pluralize(count, "undecided connection")
             )));
         }
         plan.add_result(policy.key(), format!("resumed ({})", State::of(&policy).as_str()));

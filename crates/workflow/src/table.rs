@@ -2,23 +2,21 @@
 //!
 //! A command builds it once. Its questions, checks, Events and counts are filters of it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_analysis::denied_traffic::{find_denied, find_denied_among};
-use netenf_analysis::monitor::{DeniedTraffic, to_violation};
+use netenf_analysis::denied_traffic::find_denied;
+use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight::{DeniedDeclaration, KnownConnections, Outlook, find_uncovered};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::violation_list::ListedViolation;
 use netenf_api::{Mode, Violation};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index};
-use netenf_proposals::connection::{
-    ConnectionKey, End, KeptBlocked, peers_of_item, peers_of_violation,
-};
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked, peers_of_item, peers_of_violation};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
 
-use crate::default_deny::is_default_deny;
-
 mod connection;
+mod cut;
 mod dropped;
 mod entry;
 mod evidence;
@@ -28,6 +26,7 @@ mod uncovered;
 
 pub(crate) use connection::ADVICE_FOR_SCAN;
 pub use connection::Connection;
+pub use cut::CutViolations;
 pub(crate) use dropped::dropped_with_id;
 pub use dropped::{allow_into, group_drops};
 pub(crate) use entry::{Entry, Listing};
@@ -65,12 +64,17 @@ impl<'a> Evaluation<'a> {
             policies.iter().map(|policy| (name(policy.key()), *policy)).collect();
         let others = stored.iter().map(|stored| &stored.object);
         let others = others.filter(|other| !by_name.contains_key(&name(other.key())));
-        let mut table = Table::with_traffic(others.chain(policies.iter().copied()), traffic);
+        let mut table = Table::with_labels(others.chain(policies.iter().copied()), index, edges);
 
         let (found, conflicts) = find_denied(stored, policies, traffic);
         let mut denied = BTreeMap::<_, Vec<_>>::new();
         for found in found {
-            table.add_denied(by_name[&found.policy], &found, Mode::Monitor, index);
+            let policy = by_name[&found.policy];
+            if find_uncovered(policy.uncovered(), &found).is_none()
+                && let Some(violation) = cut::unlisted_violation(policy, &found, Mode::Monitor)
+            {
+                table.add_unlisted(policy, &violation, index);
+            }
             denied.entry(found.policy.clone()).or_default().push(found);
         }
 
@@ -101,12 +105,37 @@ impl Table {
         Self::with_labels(objects, index, &[])
     }
 
-    /// The same, with the labels of recorded pods.
-    pub(crate) fn with_traffic<'a>(
-        objects: impl IntoIterator<Item = &'a Resource>,
-        traffic: &RecordedTraffic,
-    ) -> Self {
-        Self::with_labels(objects, &traffic.index, &traffic.edges)
+    /// The rows of some violations, which need not be in a status.
+    pub fn of_violations(violations: &[ListedViolation<'_>]) -> Self {
+        let mut table = Self::default();
+        let index = Index::default();
+        for ListedViolation { policy, violation, .. } in violations {
+            let entry = Entry::of_violation(&policy.object, violation, &index);
+            table.add_violation(&policy.object, violation, entry);
+        }
+        table
+    }
+
+    /// The connections that a policy denies, and that nobody has decided.
+    pub fn questions(&self) -> Vec<Connection> {
+        self.undecided(|_| true)
+    }
+
+    /// The number of [questions](Self::questions) about each proposal and policy that has any.
+    pub fn counts(&self) -> BTreeMap<ResourceKey, usize> {
+        let mut counts = BTreeMap::new();
+        for connection in self.questions() {
+            let objects: BTreeSet<_> = connection.denials().map(|(object, _)| object).collect();
+            for object in objects {
+                *counts.entry(object.clone()).or_default() += 1;
+            }
+        }
+        counts
+    }
+
+    /// Whether a person keeps the connection blocked.
+    pub fn is_kept_blocked(&self, connection: &ConnectionKey) -> bool {
+        self.kept_blocked.contains(connection)
     }
 
     /// The undecided connections that a policy has dropped, and that are among these `violations`.
@@ -132,30 +161,10 @@ impl Table {
         stored: &[Stored],
         traffic: &RecordedTraffic,
     ) {
-        for &policy in policies {
-            let cut =
-                policy.as_policy().and_then(|policy| policy.status.as_ref()?.violations_truncated);
-            if cut > Some(0) && !traffic.denied.is_empty() {
-                // A default-deny can store a decision only about what it lists. That stands for the other
-                // ports of a scan, and for the other outside clients of a port.
-                let listed = policy.listed_violations().filter(|_| is_default_deny(policy));
-                let listed: Vec<_> = listed.map(ConnectionKey::of_denial).collect();
-                for drop in find_denied_among(stored, &[policy], &traffic.index, &traffic.denied).0
-                {
-                    let key = ConnectionKey::of_edge(&drop.edge);
-                    let is_outside =
-                        |key: &ConnectionKey| matches!(key.client, End::Outside(_) | End::World);
-                    let is_alike = |other: &ConnectionKey| {
-                        other.server == key.server
-                            && (other.client == key.client
-                                || (other.port == key.port
-                                    && is_outside(other)
-                                    && is_outside(&key)))
-                    };
-                    if !listed.iter().any(is_alike) {
-                        self.add_denied(policy, &drop, Mode::Protect, &traffic.index);
-                    }
-                }
+        let cut = CutViolations { index: &traffic.index, passed: &[], denied: &traffic.denied };
+        for policy in policies {
+            for drop in cut.of(policy, &stored.iter().map(|stored| &stored.object)) {
+                self.add_unlisted(policy, &drop, &traffic.index);
             }
         }
     }
@@ -185,7 +194,8 @@ impl Table {
         &self.rows
     }
 
-    fn with_labels<'a>(
+    /// [`Self::listed`], with the labels that pods have in `edges`.
+    pub(crate) fn with_labels<'a>(
         objects: impl IntoIterator<Item = &'a Resource>,
         index: &Index,
         edges: &[ObservedEdge],
@@ -219,24 +229,19 @@ impl Table {
         table
     }
 
-    fn add_violation(&mut self, policy: &Resource, violation: &Violation, entry: Entry) {
-        let peers = peers_of_violation(policy, violation).map(Clone::clone);
+    fn add_unlisted(&mut self, policy: &Resource, violation: &Violation, index: &Index) {
+        let entry =
+            Entry { listing: Listing::Missing, ..Entry::of_violation(policy, violation, index) };
+        let peers = [violation.source.clone(), violation.dest.clone()];
         self.get_or_insert(Row::new(peers, violation.protocol, violation.dst_port))
             .entries
             .push(entry);
     }
 
-    /// Adds traffic that was seen in this `mode`, unless the status of `policy` lists it.
-    fn add_denied(&mut self, policy: &Resource, denied: &DeniedTraffic, mode: Mode, index: &Index) {
-        let Some(violation) = to_violation(denied, mode) else { return };
-        let is_listed = find_uncovered(policy.uncovered(), denied).is_some()
-            || policy.listed_violations().any(|known| known.id == violation.id);
-        if !is_listed {
-            let entry = Entry {
-                listing: Listing::Missing,
-                ..Entry::of_violation(policy, &violation, index)
-            };
-            self.get_or_insert(evidence::recorded_row(&denied.edge)).entries.push(entry);
-        }
+    fn add_violation(&mut self, policy: &Resource, violation: &Violation, entry: Entry) {
+        let peers = peers_of_violation(policy, violation).map(Clone::clone);
+        self.get_or_insert(Row::new(peers, violation.protocol, violation.dst_port))
+            .entries
+            .push(entry);
     }
 }

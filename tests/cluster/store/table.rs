@@ -76,6 +76,32 @@ fn many_outside_clients_need_no_override() {
 }
 
 #[test]
+fn a_status_lists_what_it_has_cut_when_it_has_room() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let (shop, user) = create_shop(plane.admin());
+    learn(&feed, &agent, WEB_CALL);
+    user.run(MONITOR);
+    let status = || shop.get("wnp/deployment-web-ingress").unwrap()["status"].take();
+    // A status cuts outside clients first.
+    learn(&feed, &agent, "192.0.2.1 > shop/web:22");
+    (1..=120).for_each(|number| feed.connect(&format!("shop/db > shop/web:{}", 1_000 + number)));
+    feed.wait(&agent);
+    shop.wait("the list is cut", |_| status()["violationsTruncated"] == 21);
+    assert_eq!(user.column("violations", "PORT"), ["120-ports", "22/TCP"]);
+
+    let rule = json!({"ports": [{"protocol": "TCP", "port": 1_001, "endPort": 1_120}]});
+    shop.patch("wnp/deployment-web-ingress", &json!({"spec": {"kubernetes": {"ingress": [rule]}}}));
+    shop.wait("nothing is cut", |_| status()["violationsTruncated"].is_null());
+    let status = status();
+    let numbers = [
+        &status["violations"][0]["dstPort"],
+        &status["activeViolationCount"],
+        &status["violationCount"],
+    ];
+    assert_eq!(numbers, [22, 1, 121]);
+}
+
+#[test]
 fn a_deleted_or_damaged_table_is_a_gap_that_ends() {
     let Environment { plane, feed, agent, .. } = Environment::start();
     let (shop, user) = create_shop(plane.admin());
@@ -148,7 +174,9 @@ fn a_team_needs_only_its_own_table_and_works_without_it() {
         ("current", ",connectiontables", 1, "203.0.113.9"),
         ("released", "", 0, "cannot be read (you may not list connectiontables)"),
     ] {
-        let resources = format!("wnp,wnpp,pods,deployments,cronjobs{more}");
+        let resources = format!(
+            "workloadnetworkpolicies,workloadnetworkpolicyproposals,pods,deployments,cronjobs{more}"
+        );
         shop.run(&format!("create role {name} --verb=get,list --resource={resources}"));
         shop.run(&format!("create rolebinding {name} --role={name} --user={name}"));
         let client = plane.user(name, None).unwrap();
@@ -196,7 +224,14 @@ fn prune_and_relearn_forget_their_rows() {
     assert_eq!(rows(), "2");
     user.expect("prune --all", 0, "pruned");
     assert_eq!(rows(), "1");
-    assert!(!user.expect(DIFF, 1, "5432").contains("9187"));
+    // A new rule makes the agent merge all that it remembers.
+    learn(&feed, &agent, "shop/web > shop/db:6432");
+    let diff = user.expect(DIFF, 1, "6432");
+    assert!(!diff.contains("9187"), "{diff}");
+    learn(&feed, &agent, "shop/web > shop/db:9187");
+    shop.wait("a new call brings the rule back", |shop| {
+        shop.run("get wnpp -o=jsonpath={..spec}").contains("9187")
+    });
     user.run("relearn --all --yes");
     assert_eq!(rows(), "0");
 }

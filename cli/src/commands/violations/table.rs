@@ -6,10 +6,10 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
 use netenf_api::{Mode, PeerRef, Violation, ViolationReason};
-use netenf_proposals::connection::{End, is_meant_to_pass, join_outside_clients};
+use netenf_proposals::connection::End;
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
-use netenf_workflow::{ConnectionGroup, ConnectionKey, group_by_connection, group_drops};
+use netenf_workflow::{Connection, ConnectionGroup, ConnectionKey, group_drops};
 
 use super::{Args, Format, connection_of};
 use crate::args::GlobalArgs;
@@ -80,51 +80,52 @@ impl Args {
 }
 
 impl Row {
+    /// The connections in the order of their first entries.
     fn of_connections(entries: &[ListedViolation<'_>]) -> Vec<Self> {
-        let keyed = entries.iter().map(|entry| (connection_of(entry), entry));
-        let (outages, others): (Vec<_>, Vec<_>) = keyed.partition(|(_, entry)| {
-            is_meant_to_pass(entry.policy.object.evidence(), &entry.violation)
-        });
-        let groups = group_by_connection(outages.into_iter().chain(join_outside_clients(others)));
-        let rows = groups.into_iter().map(|group| {
-            let ends = || group.members.iter().map(|entry| &*entry.violation);
-            let mut row = Self::of_violation(group.members[0]);
-            // Both ends count the same attempts.
-            let mut counts = BTreeMap::<_, i64>::new();
-            for entry in &group.members {
-                let Violation { source, dest, count, .. } = &*entry.violation;
-                let key = (entry.policy.object.key(), &source.kind, &dest.kind);
-                let sum = counts.entry(key).or_default();
-                *sum = sum.saturating_add(*count);
-            }
-            row.violation.count = counts.into_values().max().unwrap_or_default();
-            // A node agent may know the address that the source hides.
-            let has_address =
-                |end: &&Violation| end.source.address.is_some() || end.dest.address.is_some();
-            if let Some(known) = ends().find(has_address) {
-                (row.violation.source, row.violation.dest) =
-                    (known.source.clone(), known.dest.clone());
-            }
-            if group
-                .members
-                .iter()
-                .any(|entry| connection_of(entry).client.to_string() != group.client)
-            {
-                row.violation.source =
-                    PeerRef { kind: Some(End::World.to_string()), ..PeerRef::default() };
-            }
-            if ends().any(|end| end.direction != row.violation.direction) {
-                "both".clone_into(&mut row.direction);
-            }
-            if group.is_scan() {
-                row.ports = format!("{}-ports", group.ports.len());
-            }
-            row.mode = ends().map(|end| end.action).max().unwrap_or_default().as_str();
-            row.is_acknowledged = group.members.iter().all(|entry| entry.acknowledged.is_some());
-            row.violation.id = group.id;
-            row
-        });
-        rows.collect()
+        let positions: BTreeMap<_, usize> = entries
+            .iter()
+            .map(|entry| (entry.policy.object.key(), &*entry.violation.id))
+            .zip(0..)
+            .collect();
+        let mut rows = BTreeMap::new();
+        for connection in netenf_workflow::Table::of_violations(entries).questions() {
+            let mut own: Vec<_> =
+                connection.denials().map(|(policy, id)| positions[&(policy.clone(), id)]).collect();
+            own.sort_unstable();
+            let ends: Vec<_> = own.iter().map(|position| &entries[*position]).collect();
+            rows.insert(own[0], Self::of_connection(&connection, &ends));
+        }
+        rows.into_values().collect()
+    }
+
+    fn of_connection(connection: &Connection, entries: &[&ListedViolation<'_>]) -> Self {
+        let ends = || entries.iter().map(|entry| &*entry.violation);
+        let mut row = Self::of_violation(entries[0]);
+        connection.id().clone_into(&mut row.violation.id);
+        row.violation.count = connection.count();
+        // A node agent may know the address that the source hides.
+        let has_address =
+            |end: &&Violation| end.source.address.is_some() || end.dest.address.is_some();
+        if let Some(known) = ends().find(has_address) {
+            row.violation.source = known.source.clone();
+            row.violation.dest = known.dest.clone();
+        }
+        if entries
+            .iter()
+            .any(|entry| connection_of(entry).client.to_string() != connection.client())
+        {
+            row.violation.source =
+                PeerRef { kind: Some(End::World.to_string()), ..PeerRef::default() };
+        }
+        if ends().any(|end| end.direction != row.violation.direction) {
+            "both".clone_into(&mut row.direction);
+        }
+        if let count @ 2.. = connection.port_count() {
+            row.ports = format!("{count}-ports");
+        }
+        row.mode = ends().map(|end| end.action).max().unwrap_or_default().as_str();
+        row.is_acknowledged = entries.iter().all(|entry| entry.acknowledged.is_some());
+        row
     }
 
     fn of_violation(entry: &ListedViolation<'_>) -> Self {

@@ -12,9 +12,9 @@ use netenf_policy::{
     Action, DecisionReason, Direction, Entity, ExplainedDecision, Layer, Peer, PodSet,
     PolicyObject, Protocol, Rule, Transport, TransportSet, WrittenAs,
 };
-use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+use netenf_proposals::connection::ConnectionKey;
 use netenf_proposals::text::{Place, Subcommand};
-use netenf_workflow::allow_between;
+use netenf_workflow::{Connection, allow_between};
 
 use super::Audit;
 use crate::cluster::{Cluster, Compiled};
@@ -41,14 +41,13 @@ pub(super) fn check(audit: &mut Audit<'_>) {
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(address).collect();
     let used: BTreeSet<_> =
         links.iter().filter(|link| !link.verdict.is_denied()).filter_map(setting).collect();
-    let kept_blocked =
-        KeptBlocked::of(cluster.members.iter().flat_map(|member| member.resources.iter().copied()));
+    let table = &audit.traffic.table;
     let mut reported = BTreeSet::new();
     for link in links.iter().filter(|link| link.verdict.is_denied()) {
         // Lookups have a check of their own, and violations a command.
         if !is_cluster_lookup(&link.edge)
             && link.violations.is_empty()
-            && !kept_blocked.contains(&ConnectionKey::of_edge(&link.edge))
+            && !table.is_kept_blocked(&ConnectionKey::of_edge(&link.edge))
             && !audit
                 .misnumbered
                 .iter()
@@ -66,14 +65,13 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     }
     drops::check(audit);
     // These may be attempts that should fail, so they are no findings.
-    let has_open_violation = |link: &Link<'_>| {
-        link.violations
-            .iter()
-            .any(|(_, namespace)| namespace.is_some() && cluster.input.reports(*namespace))
-    };
-    if let count @ 1.. =
-        links.iter().filter(|link| link.verdict.is_denied() && has_open_violation(link)).count()
-    {
+    let denied =
+        links.iter().filter(|link| link.verdict.is_denied()).flat_map(|link| &link.violations);
+    let open =
+        denied.filter(|(_, namespace)| namespace.is_some() && cluster.input.reports(*namespace));
+    let ids: BTreeSet<&str> = open.map(|(violation, _)| &*violation.id).collect();
+    let is_denied = |connection: &Connection| connection.denials().any(|(_, id)| ids.contains(id));
+    if let count @ 1.. = table.questions().into_iter().filter(is_denied).count() {
         let command = command(Subcommand::Violations, &["-A"], &[&cluster.input.store_flags]);
         audit.notes.push(format!(
             "not among the findings: {} with a violation; see {command}",

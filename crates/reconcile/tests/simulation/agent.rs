@@ -160,5 +160,10 @@ impl Agent {
                 };
                 some(reconcile::clear_allowed_violations(state, index))
             })
+            .or_else(|| {
+                let neighbors: Vec<_> = store.objects.values().cloned().collect();
+                let table = store.tables.get(NAMESPACE)?.as_ref().ok()?;
+                some(reconcile::restore_cut_violations(policy?, &neighbors, table, index))
+            })
     }
 }

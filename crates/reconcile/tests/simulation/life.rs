@@ -239,6 +239,14 @@ impl Life {
         let has_ended = self.policies().filter_map(lifecycle::end_of_trial).any(is_due);
         let was_protected = self.is_protected();
         self.agent.reconcile(&mut self.store, &self.index);
+        for policy in self.policies().filter(|policy| policy.cut_violations() > 0) {
+            assert_eq!(
+                policy.violations().len(),
+                100,
+                "a status is a projection: {}",
+                policy.key()
+            );
+        }
         if has_ended {
             self.check_open();
         } else {

@@ -8,7 +8,7 @@ use netenf_proposals::connection::{
 };
 use netenf_proposals::lifecycle::ResourceKey;
 
-use super::{Entry, Row};
+use super::{Entry, Listing, Row};
 
 /// Nobody can review all ports of a scan, so one command never opens them.
 pub(crate) const ADVICE_FOR_SCAN: &str = "allow each needed port with --from and --to";
@@ -88,6 +88,21 @@ impl Connection {
         let clients = list_some(self.joined_clients().iter().map(End::to_string), 3);
         let seen = if clients.is_empty() { seen } else { format!("{seen}, from {clients}") };
         declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
+    }
+
+    /// The proposals and policies that deny it, each with the ID of its violation or uncovered item.
+    pub fn denials(&self) -> impl Iterator<Item = (&ResourceKey, &str)> {
+        self.entries().map(|entry| (&entry.object, &*entry.item.id))
+    }
+
+    /// Whether a policy has seen it since its promotion.
+    pub fn is_violation(&self) -> bool {
+        self.entries().any(|entry| entry.listing == Listing::Violation)
+    }
+
+    /// The number of its ports. Only a scan has several.
+    pub fn port_count(&self) -> usize {
+        self.0.ports.len()
     }
 
     /// Whether this proposal or policy denies it.

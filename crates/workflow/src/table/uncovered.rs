@@ -101,6 +101,6 @@ mod tests {
             end(Direction::Ingress, ports, blocked_by_server),
         ];
         assert_eq!(UncoveredConnections::of(&ends).count(), expected);
-        assert_eq!(Table::listed(&ends, &Index::default()).undecided(|_| true).len(), expected);
+        assert_eq!(Table::listed(&ends, &Index::default()).questions().len(), expected);
     }
 }

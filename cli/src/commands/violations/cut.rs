@@ -1,0 +1,67 @@
+//! Lists the violations for which the statuses had no room.
+
+use std::borrow::Cow;
+
+use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::violation_list::ListedViolation;
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+use netenf_store::Stored;
+use netenf_workflow::{CutViolations, StoreView as _};
+
+use super::{Args, Format};
+use crate::args::GlobalArgs;
+use crate::output::{escaped, pluralize, report};
+use crate::wiring::session::Session;
+
+impl Args {
+    /// The undecided violations that the policies among `objects` have cut. Warns if some may be missing.
+    pub(super) fn cut_violations<'a>(
+        &self,
+        global: &GlobalArgs,
+        session: &Session,
+        objects: &[&'a Stored],
+    ) -> Vec<ListedViolation<'a>> {
+        let mut full = objects.to_vec();
+        full.retain(|policy| policy.object.cut_violations() > 0);
+        // The other formats print the IDs of violations, which `allow` and `ack` find only in a status.
+        let is_needed = self.output == Format::Table && !full.is_empty();
+        let traffic = is_needed.then(|| session.recorded_traffic(&self.recording.state, global));
+        let Some(Ok(RecordedTraffic { index, edges, denied, table_gaps, .. })) = &traffic else {
+            for policy in full {
+                warn_of_missing(policy, 0);
+            }
+            return Vec::new();
+        };
+        let stored = session.objects().iter().map(|stored| &stored.object);
+        let kept_blocked = KeptBlocked::of(stored.clone());
+        let mut entries = Vec::new();
+        for policy in full {
+            let mut cut =
+                CutViolations { index, passed: edges, denied }.of(&policy.object, &stored);
+            let has_whole_table =
+                table_gaps.get(&policy.object.key().namespace).is_some_and(Vec::is_empty);
+            if !has_whole_table {
+                warn_of_missing(policy, cut.len());
+            }
+            cut.retain(|violation| {
+                !kept_blocked.contains(&ConnectionKey::of_violation(&policy.object, violation))
+            });
+            entries.extend(cut.into_iter().map(|violation| ListedViolation {
+                policy,
+                violation: Cow::Owned(violation),
+                acknowledged: None,
+            }));
+        }
+        entries
+    }
+}
+
+fn warn_of_missing(Stored { object, .. }: &Stored, found: usize) {
+    if let count @ 1.. = object.cut_violations().saturating_sub(found) {
+        let missing = pluralize(count, "older violation");
+        report(&escaped(&format!(
+            "warning: the list of {} is full and lacks {missing}",
+            object.key()
+        )));
+    }
+}
