@@ -6,9 +6,12 @@ use std::process::Command;
 use anyhow::Context as _;
 use netenf_testkit::benchmark::{self, at_most, scaled, table, targets};
 
-use super::{Setup, measure, overview, verdicts};
+use super::{Setup, measure, output, overview, verdicts};
 
 const RUNS: usize = 7;
+
+/// A generated namespace without NetworkPolicies, and where its objects are.
+const NAMESPACE: &str = "namespace/catalog-1 --dir with-objects --cluster-state state.json";
 
 /// How much more than the release a command may need.
 const MAX_RATIO: f64 = 1.2;
@@ -66,5 +69,14 @@ fn prepare(setup: &Setup) -> anyhow::Result<Vec<Case>> {
         time_target: MAX_RATIO,
         memory_target: None,
     });
-    Ok(verdicts.chain(overviews).collect())
+    output(&mut setup.plugin(&format!("promote {NAMESPACE}")))?;
+    let of_namespace = Case {
+        name: "preflight of a namespace".to_owned(),
+        command: setup.plugin(&format!(
+            "promote {NAMESPACE} --protect --dry-run --accept window,quiet,enforcer,dns,restart"
+        )),
+        time_target: MAX_RATIO,
+        memory_target: None,
+    };
+    Ok(verdicts.chain([of_namespace]).chain(overviews).collect())
 }
