@@ -210,7 +210,7 @@ fn exceeded_limits(state: &LearnedState) -> Option<String> {
         ("edges", edges),
         ("without a proposal", unassigned),
         ("nodes", nodes),
-        ("denials by others", denials),
+        ("denials", denials),
     ];
     let parts = parts.iter().filter(|(_, count)| *count > 0);
     let parts: Vec<String> = parts.map(|(name, count)| format!("{name}: {count}")).collect();

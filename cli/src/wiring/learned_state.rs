@@ -1,6 +1,6 @@
 //! What the folder keeps of all recordings, besides proposals: counters, connections and nodes.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap};
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -9,7 +9,8 @@ use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::recorded_traffic::{
     RecordedTraffic, SavedEdge, Timeline, read_edges, use_later_labels,
 };
-use netenf_api::{Direction, PeerRef, Violation};
+use netenf_api::violation::MAX_VIOLATIONS;
+use netenf_api::{Direction, Mode, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_objects::index::Enforcement;
@@ -28,6 +29,9 @@ const LIMITS: Limits = Limits { edges: 200_000, unassigned: 10_000, nodes: 10_00
 
 /// The most denials by policies of others; the newest are kept.
 const MAX_DENIALS: usize = 1_000;
+
+/// The most denied attempts.
+const MAX_ATTEMPTS: usize = 10_000;
 
 /// The most entries of each kind. The first ones in sort order are kept, so that the result does
 /// not depend on the order of recordings.
@@ -68,7 +72,7 @@ pub(crate) struct LearnedState {
     /// Connections that policies of others denied, the latest first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) denied_by_others: Vec<Violation>,
-    /// Denied attempts that show the labels of pods without an edge, the latest first.
+    /// The denied attempts, also those that no status has room for.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     attempts: Vec<SavedEdge>,
     #[serde(rename = "cut")]
@@ -132,7 +136,7 @@ impl LearnedState {
         self.dropped.denials = self.dropped.denials.saturating_add(over as u64);
     }
 
-    /// Keeps the denied attempts of pods that no recorded connection shows.
+    /// Keeps the denied attempts.
     pub(crate) fn add_attempts(&mut self, learned: &LearningResult, index: &Index) {
         if learned.denials.is_empty() {
             return;
@@ -147,18 +151,25 @@ impl LearnedState {
         self.limit_attempts();
     }
 
+    /// Over the limit, the clients with the most attempts lose their oldest, so a scan displaces nothing.
     fn limit_attempts(&mut self) {
-        if self.attempts.is_empty() {
+        join_equal(&mut self.attempts);
+        let over = self.attempts.len().saturating_sub(MAX_ATTEMPTS);
+        if over == 0 {
             return;
         }
         self.attempts.sort_by(|left, right| right.last.cmp(&left.last));
-        let ends = |edge: &SavedEdge| [edge.source.clone(), edge.destination.clone()];
-        let mut known: HashSet<_> = self.edges.iter().flat_map(ends).collect();
-        self.attempts.retain(|edge| {
-            ends(edge).map(|end| end.labels.is_some() && known.insert(end)).contains(&true)
+        let mut counts = HashMap::<_, usize>::new();
+        let ranked = self.attempts.drain(..).map(|edge| {
+            // Outside addresses have no name, and count as one client.
+            let client = &edge.source.peer;
+            let count = counts.entry((client.namespace.clone(), client.name.clone())).or_default();
+            *count += 1;
+            (*count, edge)
         });
-        let over = self.attempts.len().saturating_sub(MAX_DENIALS);
-        self.attempts.truncate(MAX_DENIALS);
+        let mut ranked: Vec<_> = ranked.collect();
+        ranked.sort_by_key(|(rank, _)| *rank);
+        self.attempts = ranked.into_iter().take(MAX_ATTEMPTS).map(|(_, edge)| edge).collect();
         self.dropped.denials = self.dropped.denials.saturating_add(over as u64);
     }
 
@@ -179,7 +190,7 @@ impl LearnedState {
         let timeline = Timeline::Recordings(self.recorded());
         RecordedTraffic {
             edges,
-            denied: Vec::new(),
+            denied: SavedEdge::all_observed(self.attempts.iter()),
             table_gaps: BTreeMap::new(),
             index,
             timeline,
@@ -229,17 +240,8 @@ impl LearnedState {
         self.join_edges(limit);
     }
 
-    /// Sorts the edges, and joins equal ones.
     fn join_edges(&mut self, limit: usize) {
-        // The sort is stable: stored edges stay before equal new ones, which are merged into them.
-        self.edges.sort_by(|one, other| one.key().cmp(&other.key()));
-        self.edges.dedup_by(|edge, previous| {
-            let is_same = edge.key() == previous.key();
-            if is_same {
-                previous.merge(edge);
-            }
-            is_same
-        });
+        join_equal(&mut self.edges);
         let over = self.edges.len().saturating_sub(limit);
         self.edges.truncate(limit);
         self.dropped.edges = self.dropped.edges.saturating_add(over as u64);
@@ -284,6 +286,13 @@ impl LearnedState {
         self.recorded.iter().copied().chain(whole).collect()
     }
 
+    /// Whether it has all connections that a policy in this `mode` can have denied. Earlier releases kept
+    /// few attempts, and a full status alone needs more.
+    pub(crate) fn has_all_violations(&self, mode: Option<Mode>) -> bool {
+        let has_attempts = self.attempts.len() > MAX_VIOLATIONS && self.dropped.denials == 0;
+        self.dropped.edges == 0 && (mode == Some(Mode::Monitor) || has_attempts)
+    }
+
     /// A warning if connections were dropped, because policies cannot be evaluated for them.
     pub(crate) fn warning(&self) -> Option<String> {
         let edges = self.dropped.edges;
@@ -317,6 +326,19 @@ impl Unassigned {
 #[expect(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
 fn is_zero(count: &u64) -> bool {
     *count == 0
+}
+
+/// Sorts the edges, and joins equal ones.
+fn join_equal(edges: &mut Vec<SavedEdge>) {
+    // The sort is stable: stored edges stay before equal new ones, which are merged into them.
+    edges.sort_by(|one, other| one.key().cmp(&other.key()));
+    edges.dedup_by(|edge, previous| {
+        let is_same = edge.key() == previous.key();
+        if is_same {
+            previous.merge(edge);
+        }
+        is_same
+    });
 }
 
 /// Removes the last entries over `limit`, and adds their number to `dropped`.

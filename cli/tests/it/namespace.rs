@@ -5,7 +5,7 @@ use std::path::Path;
 
 use netenf_testkit::tmux::Tmux;
 use rstest::rstest;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::environment::{Environment, NOW};
 
@@ -119,6 +119,41 @@ fn violations_lists_more_than_a_status_holds() {
     learn_calls_of_db(&environment, 1_000..1_150);
     let run = environment.run("violations --dir policies");
     assert!(run.stdout.contains(" 150-ports ") && !run.stderr.contains("is full"), "{run}");
+}
+
+#[test]
+fn a_blocked_scan_hides_no_other_drop() {
+    let environment = monitored();
+    for row in undecided(&environment, PROTECT) {
+        run_printed(&environment, &row["ack"]);
+    }
+    environment.run_ok(PROTECT);
+    let dropped = |(client, number, port): (&str, u8, u16)| {
+        let end = |kind, name| {
+            json!({"namespace": "shop", "pod_name": format!("{name}-0"),
+            "labels": [format!("k8s:app={name}")], "workloads": [{"name": name, "kind": kind}]})
+        };
+        json!({"flow": {
+            "time": format!("2026-09-02T12:1{number}:00Z"), "verdict": "DROPPED", "node_name": "n1",
+            "drop_reason": 133, "drop_reason_desc": "POLICY_DENIED", "traffic_direction": "INGRESS",
+            "IP": {"source": format!("10.244.9.{number}"), "destination": "10.244.9.9"},
+            "l4": {"TCP": {"source_port": 40_000, "destination_port": port, "flags": {"SYN": true}}},
+            "source": end("Deployment", client), "destination": end("StatefulSet", "db"),
+            "Type": "L3_L4", "event_type": {"type": 1, "sub_type": 133},
+        }}).to_string()
+    };
+    let calls = (1_000..1_130).map(|port| ("web", 2, port)).chain([("cache", 1, 5432)]);
+    environment.write("drops.jsonl", calls.map(dropped).collect::<Vec<_>>().join("\n"));
+    environment.run_ok("learn --input-file drops.jsonl --cluster-state state.yaml --dir policies");
+
+    let listed = environment.run_ok("violations -n shop --dir policies");
+    for (ports, answer) in [(" 130-ports ", "ack --reason scan"), (" 5432/TCP ", "allow")] {
+        let row = listed.lines().find(|row| row.contains(ports)).expect(&listed);
+        environment.run_ok(&format!("{answer} {} --dir policies", row.split(' ').next().unwrap()));
+    }
+    assert!(is_allowed(&environment, "deploy/cache", "sts/db:5432"));
+    let run = environment.run("violations -n shop --dir policies");
+    assert!(run.stdout.is_empty() && !run.stderr.contains("is full"), "{run}");
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub type Tables = BTreeMap<String, Result<SavedTable, GapCause>>;
 pub struct RecordedTraffic {
     /// The connections.
     pub edges: Vec<ObservedEdge>,
-    /// The denied attempts in a cluster's tables that no status lists as a violation.
+    /// The denied attempts. A cluster leaves out those that a status lists as a violation.
     pub denied: Vec<ObservedEdge>,
     /// What the table of each namespace lacks. It has no entry if no table was asked for.
     pub table_gaps: BTreeMap<String, Vec<TableGap>>,

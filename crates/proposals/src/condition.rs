@@ -23,7 +23,7 @@ const SELECTOR_REDUCED: &str = "SelectorReduced";
 const SELECTOR_SHARED: &str = "SelectorShared";
 const SELECTOR_VOLATILE: &str = "SelectorVolatile";
 pub(crate) const STABLE: &str = "Stable";
-const TRUNCATED: &str = "Truncated";
+pub(crate) const TRUNCATED: &str = "Truncated";
 
 /// How long a proposal must be without new rules to be stable, in nanoseconds.
 pub(crate) const STABLE_AFTER: i128 = 3_600_000_000_000;

@@ -203,6 +203,10 @@ fn written_until(
     status: &WorkloadNetworkPolicyProposalStatus,
     last: Option<learn::Timestamp>,
 ) -> Option<learn::Timestamp> {
+    // Rules over a limit were never written.
+    if condition::is_true(&status.conditions, condition::TRUNCATED) {
+        return None;
+    }
     let written = status.learned_until.as_ref()?.0.as_second() + 1;
     let before_late_flows = api_time(last?)?.0.as_second() - LAST_USE_PRECISION;
     Some(learn::Timestamp::from_seconds(written.min(before_late_flows)))

@@ -7,7 +7,7 @@ use netenf_analysis::recorded_traffic::SavedTable;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_api::violation::MAX_VIOLATIONS;
 use netenf_objects::Index;
-use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+
 use netenf_proposals::lifecycle::Resource;
 use netenf_workflow::CutViolations;
 
@@ -42,7 +42,7 @@ pub fn restore_cut_violations(
     let denied: Vec<_> = table.denied().cloned().collect();
     let mut cut =
         CutViolations { index, passed: &passed, denied: &denied }.of(&object, &neighbors.iter());
-    let kept_blocked = KeptBlocked::of(neighbors);
+
     // What `clear_allowed_violations` would remove again must stay out, or the two would never stop.
     let allowed = Allowed::new(policy, index);
     cut.retain(|violation| {
@@ -50,12 +50,15 @@ pub fn restore_cut_violations(
             .iter()
             .filter_map(Resource::as_policy)
             .filter(|_| policy.spec.target_ref.is_none());
-        !is_before_own_rule(policy, own, violation)
-            && !allowed.contains(violation)
-            && !kept_blocked.contains(&ConnectionKey::of_violation(&object, violation))
+        !is_before_own_rule(policy, own, violation) && !allowed.contains(violation)
     });
-    let missing =
-        if table.gaps().is_empty() { cut.len() } else { cut.len().max(object.cut_violations()) };
+    let created = policy.metadata.creation_timestamp.as_ref().map_or(0, |time| time.0.as_second());
+    let has_gap = table.gaps().iter().any(|gap| gap.ends_after(created));
+    let missing = if !has_gap && CutViolations::can_find_all(&object) {
+        cut.len()
+    } else {
+        cut.len().max(object.cut_violations())
+    };
 
     let mut restored = policy.clone();
     let status = restored.status.get_or_insert_default();

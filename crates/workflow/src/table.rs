@@ -15,6 +15,8 @@ use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::connection::{ConnectionKey, KeptBlocked, peers_of_item, peers_of_violation};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
 
+use crate::default_deny::is_default_deny;
+
 mod connection;
 mod cut;
 mod dropped;
@@ -163,8 +165,17 @@ impl Table {
     ) {
         let cut = CutViolations { index: &traffic.index, passed: &[], denied: &traffic.denied };
         for policy in policies {
-            for drop in cut.of(policy, &stored.iter().map(|stored| &stored.object)) {
-                self.add_unlisted(policy, &drop, &traffic.index);
+            let mut drops = cut.of(policy, &stored.iter().map(|stored| &stored.object));
+            if is_default_deny(policy) {
+                cut::remove_alike(&mut drops, policy.violations());
+            }
+            for drop in drops {
+                let row = self.rows.get(&ConnectionKey::of_violation(policy, &drop));
+                if row
+                    .is_none_or(|row| row.entries.iter().all(|entry| entry.object != policy.key()))
+                {
+                    self.add_unlisted(policy, &drop, &traffic.index);
+                }
             }
         }
     }

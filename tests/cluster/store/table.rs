@@ -229,9 +229,8 @@ fn prune_and_relearn_forget_their_rows() {
     let diff = user.expect(DIFF, 1, "6432");
     assert!(!diff.contains("9187"), "{diff}");
     learn(&feed, &agent, "shop/web > shop/db:9187");
-    shop.wait("a new call brings the rule back", |shop| {
-        shop.run("get wnpp -o=jsonpath={..spec}").contains("9187")
-    });
+    learn(&feed, &agent, "shop/web > shop/db:7432");
+    user.expect(DIFF, 1, "9187/TCP  1 time");
     user.run("relearn --all --yes");
     assert_eq!(rows(), "0");
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list::ListedViolation;
-use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+
 use netenf_store::Stored;
 use netenf_workflow::{CutViolations, StoreView as _};
 
@@ -33,19 +33,18 @@ impl Args {
             return Vec::new();
         };
         let stored = session.objects().iter().map(|stored| &stored.object);
-        let kept_blocked = KeptBlocked::of(stored.clone());
+        let folder = session.state().ok().filter(|_| !session.is_cluster());
         let mut entries = Vec::new();
         for policy in full {
-            let mut cut =
-                CutViolations { index, passed: edges, denied }.of(&policy.object, &stored);
-            let has_whole_table =
-                table_gaps.get(&policy.object.key().namespace).is_some_and(Vec::is_empty);
-            if !has_whole_table {
+            let cut = CutViolations { index, passed: edges, denied }.of(&policy.object, &stored);
+            let has_whole_table = match &folder {
+                Some(state) => state.has_all_violations(policy.object.mode()),
+                None => table_gaps.get(&policy.object.key().namespace).is_some_and(Vec::is_empty),
+            };
+            if !has_whole_table || !CutViolations::can_find_all(&policy.object) {
                 warn_of_missing(policy, cut.len());
             }
-            cut.retain(|violation| {
-                !kept_blocked.contains(&ConnectionKey::of_violation(&policy.object, violation))
-            });
+
             entries.extend(cut.into_iter().map(|violation| ListedViolation {
                 policy,
                 violation: Cow::Owned(violation),

@@ -190,3 +190,15 @@ fn limits_denials_by_others() {
     let first: Vec<(&str, i64)> = kept.iter().take(5).map(|one| (&*one.id, one.count)).collect();
     assert_eq!(first, [("d1004", 2), ("d1003", 2), ("d1002", 2), ("d1001", 2), ("d1000", 4)]);
 }
+
+#[test]
+fn a_scan_displaces_no_attempt_of_another_client() {
+    let edges = result_with(&["scanner", "web"], 1).edges;
+    let scan = (1..=10_005).map(|port| ObservedEdge { port, ..edges[0].clone() });
+    let attempts =
+        scan.chain([edges[1].clone()]).map(|edge| SavedEdge::new(&edge, &mut HashMap::new()));
+    let mut state = LearnedState { attempts: attempts.collect(), ..LearnedState::default() };
+    state.limit_attempts();
+    assert_eq!((state.attempts.len(), state.dropped.denials), (MAX_ATTEMPTS, 6));
+    assert!(state.attempts.iter().any(|edge| edge.source.peer.name.as_deref() == Some("web")));
+}
