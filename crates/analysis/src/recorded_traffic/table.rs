@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use foldhash::HashSet;
+use foldhash::{HashMap, HashSet};
 use netenf_learn::Timestamp;
 use netenf_learn::proposal::ObservedEdge;
 
@@ -45,7 +45,8 @@ pub struct SavedTable {
 /// Hashes of the rows of a stored table, which show whether a flow changes more than counts.
 #[derive(Debug, Clone, Default)]
 pub struct KnownRows {
-    rows: HashSet<u64>,
+    /// The details that each has.
+    rows: HashMap<u64, u8>,
     full: HashSet<Quota>,
     until: Option<Timestamp>,
 }
@@ -69,7 +70,7 @@ impl SavedTable {
     pub fn append(&mut self, later: &Self, known: &KnownRows) {
         let mut rows = later.rows.clone();
         rows.retain(|key, row| {
-            let is_removed = known.rows.contains(key) && !self.rows.contains_key(key);
+            let is_removed = known.rows.contains_key(key) && !self.rows.contains_key(key);
             !is_removed || self.forgotten_at.is_none() || row.edge.last > self.forgotten_at
         });
         self.add_rows(rows);
@@ -134,7 +135,7 @@ impl SavedTable {
 
     /// The hashes of its rows.
     pub fn known_rows(&self) -> KnownRows {
-        let rows = self.rows.keys().copied().collect();
+        let rows = self.rows.iter().map(|(key, row)| (*key, row.details())).collect();
         KnownRows { rows, full: Quotas::of(self.rows.values()).full(), until: self.until }
     }
 
@@ -199,7 +200,8 @@ impl SavedTable {
 impl KnownRows {
     /// Whether the increments only add to the counts and to the recent times of the stored rows.
     pub fn include(&self, passed: &[ObservedEdge], denied: &[ObservedEdge]) -> bool {
-        let is_stored = |row: &Row| self.rows.contains(&row.key());
+        let is_stored =
+            |row: &Row| self.rows.get(&row.key()).is_some_and(|known| row.details() & !known == 0);
         let is_folded = |row: &Row| {
             self.full.contains(&Quota::clients_of(row))
                 && row.with_world_as_client().as_ref().is_some_and(is_stored)

@@ -54,6 +54,15 @@ impl Row {
         hash(&(connection_key(&self.edge), &self.edge.source.peer.identity, self.is_denied))
     }
 
+    /// A bit for each fact that a later flow can add, and that may change the verdict: that the client
+    /// or the server has names, or labels.
+    pub(super) fn details(&self) -> u8 {
+        let ends = [&self.edge.source, &self.edge.destination];
+        let facts =
+            ends.into_iter().flat_map(|end| [!end.peer.names.is_empty(), end.labels.is_some()]);
+        facts.fold(0, |bits, is_known| (bits << 1) | u8::from(is_known))
+    }
+
     /// The row for all outside clients of the port, if its client is one.
     pub(super) fn with_world_as_client(&self) -> Option<Self> {
         is_outside(&self.edge.source.peer).then(|| {

@@ -94,6 +94,20 @@ fn many_outside_clients_of_a_port_share_a_row() {
     assert_eq!([443, 80].map(is_known), [true, false]);
 }
 
+#[rstest]
+#[case::name(|edge: &mut ObservedEdge| Arc::make_mut(&mut edge.destination).peer.names.clear())]
+#[case::labels(|edge: &mut ObservedEdge| Arc::make_mut(&mut edge.source).labels = None)]
+fn a_new_detail_of_a_known_row_does_not_wait(#[case] remove_detail: fn(&mut ObservedEdge)) {
+    let mut detailed = [call("web", "192.0.2.1", 443, 1)];
+    Arc::make_mut(&mut detailed[0].destination).peer.names.push("api.example.com".into());
+    let mut plain = detailed.clone();
+    remove_detail(&mut plain[0]);
+    let mut table = table(plain.clone());
+    assert!(!table.known_rows().include(&detailed, &[]));
+    table.add(&detailed, &[]);
+    assert!(table.known_rows().include(&[plain, detailed].concat(), &[]));
+}
+
 #[test]
 fn a_scan_is_a_gap_and_displaces_nothing() {
     let mut table = table([call("backup", "db", 5432, 0)]);
