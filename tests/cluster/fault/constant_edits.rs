@@ -1,10 +1,13 @@
 //! Another client that edits the same objects all the time.
 
 use std::collections::HashMap;
+use std::panic::{self, AssertUnwindSafe};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
+use std::time::Duration;
 
 use netenf_testkit::control_plane::proxy::RecordedRequest;
+use netenf_testkit::deadline::wait_every;
 use serde_json::{Value, json};
 
 use super::snapshot::{NATIVE, POLICIES, PROPOSALS, list, patch};
@@ -12,6 +15,10 @@ use super::{ProxiedNamespace, is_current, is_object_write, promoted};
 use crate::agent::Agent;
 
 const COUNT: usize = 50;
+
+/// The edits, and each list of all objects, slow down an API server that other tests use too.
+const TIMEOUT: Duration = Duration::from_mins(5);
+const INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum number of mode changes. The test ends earlier if there was a conflict.
 const ROUNDS: usize = 10;
@@ -71,23 +78,31 @@ fn finishes_despite_constant_edits_and_keeps_them() {
             && policies.iter().all(is_current)
             && objects(NATIVE).len() == natives
     };
-    let last = thread::scope(|scope| {
-        let editing = scope.spawn(|| edit_until(&namespace.name, &names, &stop));
+    let wait = |what, natives| {
+        wait_every(INTERVAL, TIMEOUT, what, || Ok(is_done(natives).then_some(()))).unwrap();
+    };
+    let promote_and_switch = || {
         let all: Vec<Value> = names.iter().map(|name| promoted(name)).collect();
         kubectl.apply(&json!({"apiVersion": "v1", "kind": "List", "items": all}));
-        kubectl.wait("all are promoted", |_| is_done(0));
+        wait("all are promoted", 0);
         for (mode, natives) in [("protect", COUNT), ("monitor", 0)].into_iter().cycle().take(ROUNDS)
         {
             for name in &names {
                 let path = format!("{}/{name}", POLICIES.replace("NAMESPACE", &namespace.name));
                 assert!(patch(&path, &json!({"spec": {"mode": mode}})));
             }
-            kubectl.wait("all are in the mode", |_| is_done(natives));
+            wait("all are in the mode", natives);
             if conflicts(&namespace) > 0 {
                 break;
             }
         }
+    };
+    let last = thread::scope(|scope| {
+        let editing = scope.spawn(|| edit_until(&namespace.name, &names, &stop));
+        // The edits must also end after a failure, or the scope would wait for ever.
+        let result = panic::catch_unwind(AssertUnwindSafe(promote_and_switch));
         stop.store(true, Ordering::Relaxed);
+        result.unwrap();
         editing.join().unwrap()
     });
     kubectl.wait("the agent is idle", |_| agent.is_idle());
