@@ -758,8 +758,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand review" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l from -d 'The client: a workload, an address, a CIDR, apiserver or world' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l to -d 'The server and the port of its pods: a workload, an address, a CIDR, a domain name or apiserver' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l from -d 'The client, as check names it' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l to -d 'The server, as check names it, with the port of its pods or of its Service' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cidr -d 'Allow a CIDR that contains the addresses that were seen (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l except -d 'CIDR that --any leaves out, such as a network of the cluster (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l into -d 'File or repository with your own policies, which gets the rules' -r -F
@@ -790,6 +790,8 @@ weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l cluster-state -d 'File or folder with the cluster\'s objects, for the ID of a connection (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -s f -l filename -d 'Manifests of the next release, for its connections; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l output-dir -d 'Change the manifests in this folder instead of the cluster, for you to commit' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand allow" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -928,7 +930,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l release -d 'Name of the chart\'s release, which names and labels depend on' -r
@@ -952,6 +954,7 @@ ovn-kubernetes\t''
 weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l filename -d 'Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn' -r -f -a "window\t''
@@ -1028,6 +1031,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l default-deny -d 'In namespaces whose workloads are all protected, also deny the traffic of future workloads'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l no-default-deny -d 'Leave the future workloads of namespace/NAME open'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dns-proxy -d 'For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l future-targets -d 'Only let the scrapers and ingress controllers of namespace/NAME call every TCP port of every pod'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend, and change no mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
@@ -1038,6 +1042,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 egress\t'Out of the workload'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time that namespace/NAME waits for late reports of blocked connections, instead of a minute' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l output-dir -d 'Change the manifests in this folder instead of the cluster, for you to commit' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
@@ -1257,6 +1262,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l fr
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l to -d 'Select connections to this endpoint, written as for --from (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l reason -d 'Reason for the acknowledgement, in at most 1024 characters' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l cluster-state -d 'File or folder with the cluster\'s objects, for the ID of a connection (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s f -l filename -d 'Manifests of the next release, for its connections; - is standard input (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l output-dir -d 'Change the manifests in this folder instead of the cluster, for you to commit' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s o -l output -d 'Output: name' -r -f -a "name\t''"
@@ -1622,6 +1629,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l from-cluster -d 'Lay the files over the objects of the kubeconfig\'s cluster, which show the pods that they lack'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -s h -l help -d 'Print help (see more with \'--help\')'

@@ -693,11 +693,11 @@ never\:"Never"))' \
 ;;
 (allow)
 _arguments "${_arguments_options[@]}" : \
-'--from=[The client\: a workload, an address, a CIDR, apiserver or world]:ENDPOINT:_default' \
-'--to=[The server and the port of its pods\: a workload, an address, a CIDR, a domain name or apiserver]:ENDPOINT:PORT:_default' \
+'--from=[The client, as check names it]:ENDPOINT:_default' \
+'--to=[The server, as check names it, with the port of its pods or of its Service]:ENDPOINT:PORT:_default' \
 '*--cidr=[Allow a CIDR that contains the addresses that were seen (repeatable)]:CIDR:_default' \
 '*--except=[CIDR that --any leaves out, such as a network of the cluster (repeatable)]:CIDR:_default' \
-'(--any --except --peer)--into=[File or repository with your own policies, which gets the rules]:PATH:_files' \
+'(--except --peer -f --filename --output-dir)--into=[File or repository with your own policies, which gets the rules]:PATH:_files' \
 '*--input-file=[File with recorded flows, plain or compressed with gzip or zstd; - is standard input (repeatable)]:FILE:_files' \
 '--provider=[Provider that wrote the recording; found from its content by default]:PROVIDER:((cilium\:"Cilium\: Hubble"
 calico\:"Calico\: Goldmane"
@@ -712,6 +712,9 @@ plain\:"Any other source, as JSON Lines or CSV"))' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, for the ID of a connection (repeatable)]:PLACE:_files' \
+'*-f+[Manifests of the next release, for its connections; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[Manifests of the next release, for its connections; - is standard input (repeatable)]:PLACE:_files' \
+'--output-dir=[Change the manifests in this folder instead of the cluster, for you to commit]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -875,7 +878,6 @@ _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
 '*--kustomize=[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -888,12 +890,14 @@ egress\:"Out of the workload"))' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
+'*-f+[Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)]:PLACE:_files' \
+'*--filename=[Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
 '*--accept=[Preflight checks to accept if they fail or warn]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread)' \
 '*--deny-uncovered=[Uncovered connections to keep blocked\: their IDs, or all]:ID:_default' \
 '--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
-'(--revert-after --dry-run)--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
+'--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '-o+[Output\: json (the preflight)]:FORMAT:((json\:"JSON"))' \
@@ -945,6 +949,7 @@ never\:"Never"))' \
 '(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
 '(--default-deny)--no-default-deny[Leave the future workloads of namespace/NAME open]' \
 '(--protect --resume)--dns-proxy[For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers]' \
+'(--protect --resume --dns-proxy -o --output)--future-targets[Only let the scrapers and ingress controllers of namespace/NAME call every TCP port of every pod]' \
 '(--monitor --protect --output-dir --deny-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
@@ -964,6 +969,7 @@ _arguments "${_arguments_options[@]}" : \
 egress\:"Out of the workload"))' \
 '()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--wait=[Time that namespace/NAME waits for late reports of blocked connections, instead of a minute]:TIME:_default' \
+'--output-dir=[Change the manifests in this folder instead of the cluster, for you to commit]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
@@ -1179,6 +1185,9 @@ _arguments "${_arguments_options[@]}" : \
 '*--to=[Select connections to this endpoint, written as for --from (repeatable)]:ENDPOINT:_default' \
 '--reason=[Reason for the acknowledgement, in at most 1024 characters]:TEXT:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, for the ID of a connection (repeatable)]:PLACE:_files' \
+'*-f+[Manifests of the next release, for its connections; - is standard input (repeatable)]:PLACE:_files' \
+'*--filename=[Manifests of the next release, for its connections; - is standard input (repeatable)]:PLACE:_files' \
+'--output-dir=[Change the manifests in this folder instead of the cluster, for you to commit]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
 '-o+[Output\: name]:FORMAT:(name)' \
@@ -1533,6 +1542,7 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
+'(--cluster-state)--from-cluster[Lay the files over the objects of the kubeconfig'\''s cluster, which show the pods that they lack]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \

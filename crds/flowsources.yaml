@@ -89,6 +89,8 @@ spec:
                 description: |-
                   Ready: flows can arrive. Otherwise the message names the cause and the fix.
                   Receiving: the newest flow is less than five minutes old.
+                  `DropsVisible`, with node agents: blocked connections are reported on all nodes.
+                  `NotEnforced`, if present: a connection succeeded although a policy denies it.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

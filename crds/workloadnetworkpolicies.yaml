@@ -745,8 +745,6 @@ spec:
             x-kubernetes-validations:
             - message: backend must match exactly one populated backend spec
               rule: "self.backend == 'kubernetes' ? has(self.kubernetes) && !has(self.istio) : has(self.istio) && !has(self.kubernetes)"
-            - message: kubernetes.podSelector must have matchLabels or matchExpressions
-              rule: "!has(self.kubernetes) || (has(self.kubernetes.podSelector) && ((has(self.kubernetes.podSelector.matchLabels) && size(self.kubernetes.podSelector.matchLabels) > 0) || (has(self.kubernetes.podSelector.matchExpressions) && size(self.kubernetes.podSelector.matchExpressions) > 0)))"
             - message: istio.selector must have matchLabels or matchExpressions
               rule: "!has(self.istio) || ((has(self.istio.selector.matchLabels) && size(self.istio.selector.matchLabels) > 0) || (has(self.istio.selector.matchExpressions) && size(self.istio.selector.matchExpressions) > 0))"
             - message: kubernetes.policyTypes must be exactly the direction
@@ -1701,6 +1699,10 @@ spec:
         - spec
         title: WorkloadNetworkPolicy
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec
+          message: kubernetes.podSelector must have matchLabels or matchExpressions
+          rule: "!has(self.spec.kubernetes) || (has(self.spec.kubernetes.podSelector) && ((has(self.spec.kubernetes.podSelector.matchLabels) && size(self.spec.kubernetes.podSelector.matchLabels) > 0) || (has(self.spec.kubernetes.podSelector.matchExpressions) && size(self.spec.kubernetes.podSelector.matchExpressions) > 0) || self.metadata.name in ['new-workloads-egress', 'new-workloads-ingress']))"
     selectableFields:
     - jsonPath: .spec.backend
     - jsonPath: .spec.mode

@@ -141,7 +141,10 @@ impl Controller {
             // Writes may have failed because the API server did not serve the kind.
             self.queue.retry_soon();
         }
-        let keys = self.cache.lock().apply(&change);
+        let mut cache = self.cache.lock();
+        let keys = cache.apply(&change);
+        let dependents = keys.iter().flat_map(|key| cache.dependents(key)).collect();
+        drop(cache);
         let mut namespaces: BTreeSet<String> =
             keys.iter().map(|key| key.namespace.clone()).collect();
         if let Change::Applied(object) | Change::Deleted(object) = &change {
@@ -155,6 +158,7 @@ impl Controller {
             self.enqueue(self.enforcement.application_keys(namespace));
         }
         self.enqueue(keys);
+        self.enqueue(dependents);
         let is_complete = !could_reconcile && self.can_reconcile();
         if self.enforcement.has_changed() || is_complete {
             self.enqueue_all();

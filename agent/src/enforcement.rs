@@ -16,6 +16,7 @@ use netenf_learn::{ClusterLookup as _, Provider};
 use netenf_objects::enforcer::{Enforcer, ExtendedSupport};
 use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
+use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{companion_refusal, dns_proxy};
 use netenf_reconcile::{self as reconcile, Applications, NodeVersions, Step};
@@ -192,6 +193,16 @@ impl Enforcement {
             Mode::Monitor => find_missed_pods(&index, &object),
             Mode::Protect => find_stale_rules(&index, &object),
         }
+    }
+
+    /// See [`DefaultDeny::missed_workloads`].
+    pub(crate) fn missed_workloads(
+        &self,
+        closing: DefaultDeny<'_>,
+        neighbors: &[WorkloadNetworkPolicy],
+    ) -> Vec<netenf_learn::Workload> {
+        closing
+            .missed_workloads(neighbors, &self.index.read().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The current addresses of the API server.

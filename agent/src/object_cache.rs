@@ -24,6 +24,7 @@ use crate::micro_time::end_of_microsecond;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{PendingChanges, SavedObject};
 
+mod default_deny;
 mod policy;
 
 pub(crate) use policy::CachedPolicy;
@@ -304,7 +305,7 @@ fn to_native_policy(object: &Object) -> Option<NativePolicy> {
 }
 
 /// The key of the policy for which an object would have this name.
-fn owner_key(native: &NativePolicy) -> Option<ObjectKey> {
+pub(crate) fn owner_key(native: &NativePolicy) -> Option<ObjectKey> {
     let key = ObjectKey::of(&native.metadata)?;
     Some(ObjectKey::new(&key.namespace, key.name.strip_suffix(native.kind.name_suffix())?))
 }

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep_until, timeout};
 use crate::clock::now;
 use crate::source::Source;
 use crate::status::{AgentStatus, SharedStatus, printable};
-use condition::conditions;
+use condition::{conditions, drops_visible};
 
 mod condition;
 
@@ -26,6 +26,9 @@ const MIN_PAUSE: Duration = Duration::from_secs(1);
 
 /// How often an unchanged status is written, which restores a deleted object.
 const REFRESH_INTERVAL: Duration = Duration::from_mins(5);
+
+/// For how long a connection that should have been blocked is reported.
+const PROOF_LIFETIME: Duration = Duration::from_hours(1);
 
 /// Keeps the `FlowSource` up to date while this replica leads.
 pub(crate) struct SourceReporter {
@@ -106,6 +109,20 @@ impl SourceReporter {
         let unlisted = index
             .nodes()
             .filter(|node| self.lists_sockets && !status.listing_nodes.contains(&node.name));
+        let mut extra = Vec::new();
+        if let Some(agents) = self.source.agent_states() {
+            extra.push(drops_visible(index.network_plugin(), &agents.drop_visibility()));
+        }
+        if let Some((proof, _)) =
+            status.unenforced.as_ref().filter(|(_, time)| now().minus(PROOF_LIFETIME) < *time)
+        {
+            extra.push((
+                flow_source::NOT_ENFORCED,
+                "True",
+                "DeniedConnectionSucceeded",
+                proof.clone(),
+            ));
+        }
         FlowSourceStatus {
             lists_sockets: self.lists_sockets,
             nodes_without_sockets: unlisted
@@ -116,7 +133,7 @@ impl SourceReporter {
             provider: self.source.name().to_owned(),
             backend: Some(self.backend),
             endpoint: self.source.endpoint(),
-            conditions: conditions(state, status.last_observation, before, now()),
+            conditions: conditions(state, status.last_observation, &extra, before, now()),
             last_flow: status.last_observation.and_then(api_time),
             last_successful_flow: status.last_success.and_then(api_time),
             received: number(status.funnel.received),

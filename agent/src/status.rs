@@ -50,6 +50,8 @@ pub(crate) struct AgentStatus {
     pub(crate) funnel: Funnel,
     pub(crate) counts: Counts,
     pub(crate) audited: AuditedFlows,
+    /// A connection that should have been blocked, and its time.
+    pub(crate) unenforced: Option<(String, Timestamp)>,
     /// Number of edges in memory.
     pub(crate) edges: usize,
     pub(crate) nodes: BTreeMap<Arc<str>, ReportedNode>,
@@ -130,6 +132,11 @@ impl SharedStatus {
         let mut status = self.lock();
         (status.funnel, status.counts, status.audited, status.nodes) = Default::default();
         status.listing_nodes.clear();
+        status.unenforced = None;
+    }
+
+    pub(crate) fn set_unenforced(&self, proof: Option<(String, Timestamp)>) {
+        self.lock().unenforced = proof;
     }
 
     pub(crate) fn set_counts(&self, counts: Counts) {

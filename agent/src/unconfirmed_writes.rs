@@ -8,6 +8,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use kube::api::ObjectMeta;
+use netenf_api::metadata::default_deny_of;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_reconcile::ManagedObject;
@@ -39,7 +40,8 @@ pub(crate) enum ExpectedState {
 /// The latest write to each object.
 #[derive(Debug, Default)]
 pub(crate) struct UnconfirmedWrites {
-    writes: HashMap<ObjectKey, Vec<(ObjectKind, ExpectedState, Instant)>>,
+    /// By the key that is reconciled. Only the parts of a default-deny have keys of their own.
+    writes: HashMap<ObjectKey, Vec<(ObjectKey, ObjectKind, ExpectedState, Instant)>>,
 }
 
 // === impl UnconfirmedWrites ===
@@ -53,9 +55,10 @@ impl UnconfirmedWrites {
         expected: ExpectedState,
         now: Instant,
     ) {
-        let writes = self.writes.entry(key.clone()).or_default();
-        writes.retain(|(other, ..)| *other != kind);
-        writes.push((kind, expected, now));
+        let owner = ObjectKey::new(&key.namespace, default_deny_of(&key.name).unwrap_or(&key.name));
+        let writes = self.writes.entry(owner).or_default();
+        writes.retain(|(other, other_kind, ..)| (other, *other_kind) != (key, kind));
+        writes.push((key.clone(), kind, expected, now));
     }
 
     /// Whether the cache lacks a write to an object with that key.
@@ -66,7 +69,7 @@ impl UnconfirmedWrites {
         now: Instant,
     ) -> bool {
         let Some(writes) = self.writes.get_mut(key) else { return false };
-        writes.retain(|(kind, expected, time)| {
+        writes.retain(|(key, kind, expected, time)| {
             now < *time + TIMEOUT && !expected.is_reached(metadata(cache, *kind, key))
         });
         let is_confirmed = writes.is_empty();

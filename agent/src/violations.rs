@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 use foldhash::HashMapExt as _;
 use netenf_analysis::connection::recorded;
 use netenf_analysis::monitor::{
-    Comparison, DeniedTraffic, EndpointCache, Monitor, MonitoredPolicy, attempted, describe_edge,
-    to_violation,
+    Comparison, DeniedTraffic, EndpointCache, EnforcementCheck, Handshakes, Monitor,
+    MonitoredPolicy, attempted, describe_edge, to_violation,
 };
 use netenf_api::{Backend, Violation};
 use netenf_learn::Timestamp;
@@ -21,6 +21,7 @@ use netenf_learn::proposal::{Denial, Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
 use netenf_reconcile::Successes;
 
+use crate::clock::now;
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::NewTraffic;
@@ -57,6 +58,9 @@ pub(crate) struct ViolationTracker {
     monitor: Monitor,
     /// The connections so far on which the source and the policies disagree.
     pub(crate) differences: Differences,
+    /// The handshakes that are not evaluated yet.
+    pub(crate) handshakes: Handshakes,
+    pub(crate) enforcement: EnforcementCheck,
     /// When dropped connections have last worked.
     pub(crate) successes: Successes,
     /// The violations in the statuses for which that matters.
@@ -131,12 +135,9 @@ impl ViolationTracker {
         }
         let has_traffic =
             !(result.edges.is_empty() && result.denials.is_empty() && result.audited.is_empty());
-        let denied = if has_traffic {
-            self.monitor.update(lock_index(), policies);
-            self.find_in_parts(index, &mut result)
-        } else {
-            Vec::new()
-        };
+        self.monitor.update(lock_index(), policies);
+        self.enforcement.update(&self.monitor, lock_index, &mem::take(&mut self.handshakes), now());
+        let denied = if has_traffic { self.find_in_parts(index, &mut result) } else { Vec::new() };
         let unexpected = denied.iter().filter(|denied| denied.is_unexpected);
         self.differences.unexpected += unexpected.map(|denied| denied.edge.count).sum::<u64>();
         self.add_reclassified(&funnel, &result.funnel);

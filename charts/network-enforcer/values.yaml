@@ -160,6 +160,9 @@ nodeAgent:
   requireToken: true
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.
   dnsNames: false
+  # Also report the connections that a node drops or rejects, by an nftables table that only watches.
+  # kubectl netenf install turns it on for a new installation.
+  reportDrops: false
   # Most distinct edges in five seconds, and while the controller is away. More are counted as lost.
   maxEdges: 10000
   # Port of the probes on the node's loopback interface.

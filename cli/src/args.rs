@@ -59,6 +59,10 @@ pub(crate) struct GlobalArgs {
     /// The cluster to work on; see [`Self::with_store`].
     #[arg(skip)]
     pub(crate) cluster: Option<Connection>,
+    /// The folder of `--output-dir`, whose manifests are changed instead of the store.
+    #[arg(skip)]
+    pub(crate) manifests: Option<PathBuf>,
+
     /// Gets the messages of the store and of the agent.
     #[arg(skip)]
     pub(crate) reporter: Reporter,
@@ -133,7 +137,11 @@ impl GlobalArgs {
         } else {
             self.namespace.clone().map(Namespaces::One)
         };
-        Place { namespaces, store: self.store_flags() }
+        Place {
+            namespaces,
+            store: self.store_flags(),
+            manifests: self.manifests.as_ref().map(|folder| folder.display().to_string()),
+        }
     }
 
     /// The flags by which a suggested command reaches the same store. Credentials are left out.
@@ -156,6 +164,14 @@ impl GlobalArgs {
     pub(crate) fn folder(&self) -> Option<&Path> {
         self.dir.as_deref().filter(|dir| !dir.as_os_str().is_empty())
     }
+}
+
+/// The flag `--output-dir` of commands that decide.
+#[derive(Debug, Clone, clap::Args)]
+pub(crate) struct OutputDir {
+    /// Change the manifests in this folder instead of the cluster, for you to commit
+    #[arg(id = "output_dir", long = "output-dir", value_name = "DIR")]
+    pub(crate) folder: Option<PathBuf>,
 }
 
 /// Values of `--dry-run`.

@@ -37,7 +37,7 @@ pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) global: GlobalArgs,
     #[command(subcommand)]
-    command: Command,
+    pub(crate) command: Command,
     /// The arguments of the verb as they were typed.
     #[arg(skip)]
     typed: ArgMatches,

@@ -122,3 +122,16 @@ verbs! {
     #[command(name = "__complete", hide = true)]
     Complete: complete(program),
 }
+
+impl Command {
+    /// The folder of manifests that the verb changes instead of the store.
+    pub(crate) fn manifests(&self) -> Option<std::path::PathBuf> {
+        match self {
+            Self::Ack(args) => args.output_dir.folder.clone(),
+            Self::Allow(args) => args.output_dir.folder.clone(),
+            Self::Confirm(args) => args.output_dir.folder.clone(),
+            Self::Promote(args) => args.gitops.clone(),
+            _ => None,
+        }
+    }
+}

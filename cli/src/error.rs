@@ -86,6 +86,12 @@ impl CommandError {
         self
     }
 
+    /// The same error about one of several arguments.
+    pub(crate) fn about(mut self, argument: &str) -> Self {
+        self.0.message = format!("{argument}: {}", self.0.message);
+        self
+    }
+
     /// The exit code.
     pub(crate) fn exit(&self) -> Exit {
         self.0.exit

@@ -26,6 +26,7 @@ fn main() -> ExitCode {
         Err(error) => return print_usage(&with_recording_hint(error)).into(),
     };
     output::set_color(cli.global.color);
+    cli.global.manifests = cli.command.manifests();
     output::set_place(cli.global.place());
     cli.global.kube.listener =
         Some(connection_log::listener(cli.global.kube.verbosity.unwrap_or(0)));

@@ -19,7 +19,7 @@ pub(crate) use netenf_proposals::text::{
     uncovered_reason, workload,
 };
 
-pub(crate) use confirm::{agrees, ask, can_ask, confirm};
+pub(crate) use confirm::{agrees, ask, ask_on_terminal, can_ask, confirm};
 pub(crate) use message::{
     HeldMessages, Reporter, place, report, report_advice, report_error, report_message, set_place,
 };

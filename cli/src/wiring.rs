@@ -27,6 +27,7 @@ pub(crate) mod remembered_objects;
 pub(crate) mod retry;
 pub(crate) mod selection;
 pub(crate) mod session;
+pub(crate) mod user_files;
 pub(crate) mod watch;
 
 pub(crate) use cluster_state::read_index;

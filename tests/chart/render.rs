@@ -49,13 +49,14 @@ fn sockets_are_listed_without_privileges_and_apart_from_the_provider(
 ) {
     let values = format!(
         "controller.provider.name={provider} controller.provider.tls.issuerRef.name=theirs \
-         controller.provider.tls.serverName=theirs nodeAgent.sockets=true nodeAgent.dnsNames=true"
+         controller.provider.tls.serverName=theirs nodeAgent.sockets=true nodeAgent.dnsNames=true nodeAgent.reportDrops=true"
     );
     let objects = helm::objects(&values);
     let pod = &find(&objects, "DaemonSet", "node-agent").unwrap()["spec"]["template"]["spec"];
     assert_eq!(json!([pod["hostPID"], pod["securityContext"]["runAsUser"]]), json!([true, 64217]));
+    assert_eq!(pod["securityContext"]["seLinuxOptions"]["type"], "spc_t");
     assert_eq!(pod["containers"][0]["securityContext"]["capabilities"], json!({"drop": ["ALL"]}));
-    assert!(!pod.to_string().contains("theirs"), "{pod}");
+    assert!(!pod.to_string().contains("theirs") && !pod.to_string().contains("DROPS"), "{pod}");
     for (kind, name) in
         [("Secret", "node-agent"), ("Secret", "node-reports"), ("Service", "node-reports")]
     {
@@ -148,6 +149,7 @@ fn installs_the_collector_that_the_tests_run() {
 
 #[rstest]
 #[case("", "/spec/containers/0/securityContext/capabilities/add", json!(["NET_ADMIN"]))]
+#[case("nodeAgent.reportDrops=true", "/spec/containers/0/env/2/name", json!("NETENF_REPORT_DROPS"))]
 #[case("nodeAgent.dnsNames=true", "/spec/containers/0/securityContext/capabilities/add", json!(["NET_ADMIN", "NET_RAW"]))]
 #[case("nodeAgent.dnsNames=true", "/spec/containers/0/securityContext/readOnlyRootFilesystem", json!(true))]
 #[case("nodeAgent.enforce=true", "/spec/priorityClassName", json!("system-node-critical"))]

@@ -62,7 +62,7 @@ fn a_prune_and_a_suspension_outlast_syncs(#[case] tool: Tool, #[case] warning: &
     delivery.sync();
     assert!(delivery.annotation("suspended").is_some());
     assert_eq!(shop.get(NATIVE), None);
-    delivery.await_health("Suspended", "suspended");
+    delivery.await_health("Healthy", "suspended");
     delivery.run("promote --resume --all -n shop", &["resumed (protect)"]);
     delivery.sync();
     assert_eq!(delivery.annotation("suspended"), None);
@@ -96,7 +96,7 @@ fn a_trial_in_git_ends_at_its_first_deadline(#[case] tool: Tool) {
     shop.wait("the trial has ended", |shop| shop.get(NATIVE).is_none());
     delivery.sync();
     assert_eq!(shop.get(POLICY).unwrap()["spec"]["mode"], "protect");
-    delivery.await_health("Suspended", "was not confirmed");
+    delivery.await_health("Healthy", "was not confirmed");
     assert_eq!(shop.get(NATIVE), None);
 }
 
@@ -156,7 +156,7 @@ impl Delivery {
     /// Waits for this result of the guide's health check.
     #[track_caller]
     fn await_health(&self, status: &str, message: &str) {
-        let page = include_str!("../../docs/guides/maintain.md");
+        let page = include_str!("../../docs/guides/git.md");
         let settings = page.split_once("```yaml\n").unwrap().1.split_once("```").unwrap().0;
         let settings: Value = serde_saphyr::from_str(settings).unwrap();
         let key = format!("resource.customizations.health.{PREFIX}_WorkloadNetworkPolicy");

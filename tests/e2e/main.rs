@@ -4,6 +4,7 @@
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 
 mod apply;
+mod argocd;
 mod benchmark;
 mod chart;
 mod cilium;
@@ -17,6 +18,7 @@ mod live_flows;
 mod names;
 mod namespace;
 mod new_pods;
+mod next_release;
 mod node_agent;
 mod protection;
 mod release;

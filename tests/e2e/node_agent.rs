@@ -57,8 +57,11 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     make_traffic(&shop);
     await_equal(|| shop.proposals(), &expected("provider"));
     shop.promote(POLICY);
-    Background::start(Cluster::shared().admin().plugin("violations"))
-        .ends(0, &["do not see what protect mode blocks", "allow --from CLIENT"]);
+    let plugin = |words: &str| Background::start(Cluster::shared().admin().plugin(words));
+    plugin(&format!("confirm {POLICY} -n provider"))
+        .expect("blocked connections are not seen on node-1");
+    plugin("install --dry-run").ends(0, &["install --set nodeAgent.reportDrops=true"]);
+    assert!(!plugin("violations").ends(0, &[]).contains("not seen"));
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));
     wait("the next leader has the violation", || {

@@ -13,8 +13,10 @@ use crate::namespace::pod;
 use crate::release::agent_archive;
 use crate::{REPOSITORY, await_equal, wait};
 
+mod kube_router;
+
 /// The agent's intervals, and the windows of the preflight, are all that is not the default.
-const INTERVALS: &str = "learning.flushInterval=1s,controller.wnpStatusUpdateInterval=1s,\
+pub(crate) const INTERVALS: &str = "learning.flushInterval=1s,controller.wnpStatusUpdateInterval=1s,\
     nodeAgent.args={--report-interval=1s,--report-delay=2s,--open-connections-interval=5s}";
 const WINDOWS: &str = "--min-window 20s --quiet-period 5s";
 
@@ -48,6 +50,13 @@ struct Transcript<'a> {
 fn four_commands_protect_it_with_the_node_agents() {
     if host::is_supported() {
         protect_the_shop(Enforcer::None, "--enforce");
+    }
+}
+
+#[test]
+fn four_commands_protect_it_on_kube_router() {
+    if host::is_supported() {
+        protect_the_shop(Enforcer::KubeRouter, "--set=nodeAgent.dnsNames=true");
     }
 }
 
@@ -87,6 +96,9 @@ fn protect_the_shop(enforcer: Enforcer, flags: &str) {
         person.join().unwrap()
     });
     wait("the application works in the trial", || visit(&user).is_ok());
+    if enforcer == Enforcer::KubeRouter {
+        kube_router::mend_a_forgotten_call(&user, &confirm);
+    }
     transcript.run(&format!("{confirm} --wait 5s"), 0);
     assert!(transcript.lines <= MAX_LINES, "{} lines:\n{}", transcript.lines, transcript.text);
     transcript.show();
@@ -96,9 +108,13 @@ fn protect_the_shop(enforcer: Enforcer, flags: &str) {
     assert_old_connections_work(&user, &sessions);
     user.kubectl("-n=shop create job report --from=cronjob/report").unwrap();
     user.kubectl("-n=shop wait --for=condition=Complete job/report --timeout=3m").unwrap();
-    assert_eq!(run(&mut user.plugin("violations -n shop")).unwrap(), "");
+    assert_eq!(violations(&user), "");
     add_a_workload(&user);
     await_equal(|| working_connections(&user), &BTreeSet::from(NEEDED.map(str::to_owned)));
+    if enforcer == Enforcer::KubeRouter {
+        kube_router::mend_a_hand_written_policy(&user);
+        kube_router::stop_enforcing(&user);
+    }
 }
 
 /// Starts monitor mode, and returns the command for the next step.
@@ -167,8 +183,7 @@ fn add_a_workload(user: &User) {
         user.deploy_in("shop", name, &pod("node-2", "exec /agnhost pause"));
     }
     user.0.await_workloads("shop").unwrap();
-    let connects =
-        |from: &str, to: &str| shell(user, from, &format!("nc -w 3 {to} -e true")).is_ok();
+    let connects = |from, to| connects(user, from, to);
     wait("it looks names up", || {
         shell(user, "deployment/mailer", "nslookup -type=a cache.shop.svc.cluster.local.").is_ok()
     });
@@ -178,13 +193,19 @@ fn add_a_workload(user: &User) {
         commands = printed(&user.kubectl("-n=shop describe deployment/mailer").unwrap(), "allow c");
         !commands.is_empty()
     });
-    let rows = run(&mut user.plugin("violations -n shop --no-headers")).unwrap();
+    let rows = violations(user);
     assert!(rows.lines().count() == 1 && commands[0].contains(&rows[..9]), "{rows}{commands:?}");
     run(&mut user.plugin(&commands[0])).unwrap();
     wait("it works", || connects("deployment/mailer", "cache 6379"));
     assert!(
         !connects("deployment/mailer", "db 5432") && !connects("deployment/other", "cache 6379")
     );
+}
+
+/// The rows of `violations`. kube-router also stops the first calls of a pod that it does not know yet.
+fn violations(user: &User) -> String {
+    let rows = run(&mut user.plugin("violations -n shop --no-headers")).unwrap();
+    rows.split_inclusive('\n').filter(|row| !row.contains("no-known-policy")).collect()
 }
 
 /// Tries each server from each workload.
@@ -230,12 +251,16 @@ fn sessions(user: &User) -> String {
     shell(user, "statefulset/db", &format!("psql -h /tmp -tAc \"{query}\"")).unwrap()
 }
 
+fn connects(user: &User, from: &str, to: &str) -> bool {
+    shell(user, from, &format!("nc -w 3 {to} -e true")).is_ok()
+}
+
 fn shell(user: &User, workload: &str, script: &str) -> anyhow::Result<String> {
     user.0.admin().kubectl(&["-n=shop", "exec", workload, "--", "sh", "-c", script])
 }
 
 /// The arguments of the commands in `output` that have `part`.
-fn printed(output: &str, part: &str) -> Vec<String> {
+pub(crate) fn printed(output: &str, part: &str) -> Vec<String> {
     let commands = output.lines().filter_map(|line| Some(line.split_once("kubectl netenf ")?.1));
     commands.filter(|command| command.contains(part)).map(str::to_owned).collect()
 }

@@ -121,6 +121,7 @@ fn describe(flow: &Value) -> String {
     let names = flow["destination"]["names"].as_array().unwrap().iter();
     let names: String = names.map(|name| format!(" {}", name.as_str().unwrap())).collect();
     let outcome = match (text("/verdict"), flow["answered"].as_bool()) {
+        (Some("Dropped"), _) if text("/direction").is_none() => "stopped",
         (Some("Failed"), _) => "refused",
         (_, Some(true)) => "answered",
         (_, Some(false)) => "unanswered",

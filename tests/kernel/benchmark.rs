@@ -13,11 +13,15 @@ use netenf_testkit::benchmark::{self, grouped, median, table};
 
 use crate::agent;
 use crate::controller::Controller;
+use crate::enforcing::benchmark::throughput;
 use crate::node::{Node, SERVICE};
 
 const RATES: [u32; 3] = [100, 1_000, 20_000];
-const OBSERVERS: [&str; 4] = ["none", "agent", "agent with `--dns-names`", "`conntrack -E`"];
+const WITH_DROPS: &str = "agent with `--report-drops`";
+const OBSERVERS: [&str; 5] =
+    ["none", "agent", WITH_DROPS, "agent with `--dns-names`", "`conntrack -E`"];
 const RUNS: usize = 5;
+const THROUGHPUT_RUNS: usize = 15;
 const SECONDS: u32 = 5;
 
 /// The connections a second that one thread can make.
@@ -32,10 +36,16 @@ fn figures() {
     let node = Node::create().expect("run make bench-node as root");
     let controller = Controller::start(&node.host);
     let servers = [(SERVICE, node.db.listen(8080)), ("10.96.0.21:80", node.db.listen(8081))];
-    let mut rows = Vec::new();
+    let (mut rows, mut targets) = (Vec::new(), Vec::new());
     for rate in RATES {
         let run = |name| measure(&node, &servers, rate, start(&node, &controller, name).as_ref());
         let runs: Vec<_> = (0..benchmark::runs(RUNS)).map(|_| OBSERVERS.map(run)).collect();
+        let ratio = median(runs.iter().map(|[_, without, with, ..]| with[1] / without[1]));
+        targets.push(benchmark::at_most(
+            &format!("`connect` at {rate}/s: with `--report-drops` / without"),
+            ratio,
+            1.1,
+        ));
         for (index, name) in OBSERVERS.iter().enumerate() {
             let [reached, p50, p99, traffic, cpu, memory] =
                 std::array::from_fn(|column| median(runs.iter().map(|run| run[index][column])));
@@ -45,18 +55,37 @@ fn figures() {
             ));
         }
     }
-    benchmark::publish(&table(
+    drop(servers);
+    let gigabits = |name| {
+        let _agent = start(&node, &controller, name);
+        throughput(&node)
+    };
+    let names = ["agent", WITH_DROPS];
+    let runs: Vec<_> = (0..benchmark::runs(THROUGHPUT_RUNS)).map(|_| names.map(gigabits)).collect();
+    let ratio = median(runs.iter().map(|[without, with]| with / without));
+    targets.push(benchmark::at_least("throughput: with `--report-drops` / without", ratio, 0.97));
+    let speeds = [0, 1].map(|index| {
+        format!("{} | {:.1}", names[index], median(runs.iter().map(|run| run[index])))
+    });
+    let connections = table(
         "connections/s | observer | reached | `connect` p50 µs | p99 µs | \
          CPU µs per connection, in the pods | observer's % of a core | observer's MB",
         rows,
-    ));
+    );
+    benchmark::publish(
+        &(connections
+            + &table("observer | Gbit/s of one connection", speeds)
+            + &benchmark::targets(targets)),
+    );
 }
 
 fn start(node: &Node, controller: &Controller, observer: &str) -> Option<Background> {
-    node.host.shell("conntrack -F");
+    node.host
+        .shell("conntrack -F; nft 'add table inet netenf-drops; delete table inet netenf-drops'");
     let (capabilities, flags) = match observer {
         "none" => return None,
         "agent" => ("+net_admin", ""),
+        WITH_DROPS => ("+net_admin", "--report-drops"),
         "agent with `--dns-names`" => ("+net_admin,+net_raw", "--dns-servers=10.96.0.10"),
         _ => {
             let mut command = Command::new("sh");

@@ -2,7 +2,7 @@
 //!
 //! `cluster` is a helper; the other modules are tests.
 
-mod benchmark;
+pub(crate) mod benchmark;
 mod cluster;
 mod failure;
 mod kernel_features;

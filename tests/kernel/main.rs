@@ -8,6 +8,7 @@ mod agent;
 mod benchmark;
 mod controller;
 mod dns;
+mod drops;
 mod enforcing;
 mod load;
 mod namespace;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Usage: run.sh API_SERVER PROGRAM [TEST...]
 #
-# Runs tests of the enforcer on Debian's kernel, in a machine that QEMU emulates. The machine sees the files of this one
+# Runs tests of the node agent on Debian's kernel, in a machine that QEMU emulates. The machine sees the files of this one
 # without changing them. Its network leads only to API_SERVER. The test `virtual_machine::run` calls this script.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
@@ -12,7 +12,7 @@ PATH+=:/usr/sbin:/sbin
 # Emulation is slow, so these are the tests whose result can depend on the kernel.
 server=$1 program=$2
 tests=("${@:3}")
-((${#tests[@]} > 0)) || tests=(enforcing::{kernel_features::,policies::{an_,fragments},open_connections::{a_known,updates},names::only_,new_pods::first_,failure::{a_flood_costs_no_allowed_packet::case_1,rules_that}})
+((${#tests[@]} > 0)) || tests=(drops::{ipvs,the_table} enforcing::{kernel_features::,policies::{an_,fragments},open_connections::{a_known,updates},names::only_,new_pods::first_,failure::{a_flood_costs_no_allowed_packet::case_1,rules_that}})
 
 fail() {
   echo "error: $1" >&2

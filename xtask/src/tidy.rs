@@ -84,6 +84,7 @@ pub const ALLOWED: [(&str, &[&str]); 31] = [
     (
         "netenf-loader",
         &[
+            "netenf-analysis",
             "netenf-api",
             "netenf-client",
             "netenf-derive",
@@ -92,6 +93,7 @@ pub const ALLOWED: [(&str, &[&str]); 31] = [
             "netenf-objects",
             "netenf-overview",
             "netenf-policy",
+            "netenf-proposals",
         ],
     ),
     ("netenf-telemetry", &["netenf-api", "netenf-tls"]),
@@ -145,6 +147,7 @@ pub const ALLOWED: [(&str, &[&str]); 31] = [
             "netenf-policy",
             "netenf-proposals",
             "netenf-proto",
+            "netenf-reconcile",
             "netenf-store",
             "netenf-tls",
             "netenf-tui",

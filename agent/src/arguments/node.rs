@@ -56,6 +56,11 @@ pub(crate) struct NodeArguments {
     #[arg(long, env = "NETENF_SOCKETS", conflicts_with_all = ["output", "enforce", "dns_names", "dns_servers"])]
     pub(crate) sockets: bool,
 
+    /// Also report the connections that this node drops or rejects, by an nftables table that only
+    /// watches; --enforce reports its own without it
+    #[arg(long, env = "NETENF_REPORT_DROPS", conflicts_with = "sockets")]
+    report_drops: bool,
+
     /// Name outside peers by the DNS answers to pods; needs the capability `NET_RAW`
     #[arg(long, env = "NETENF_DNS_NAMES")]
     dns_names: bool,
@@ -155,6 +160,7 @@ impl NodeArguments {
         Ok(Config {
             interval: self.report_interval,
             delay,
+            reports_drops: self.report_drops && !self.enforcer.enforce,
             max_edges: self.max_edges.get(),
             resolvers,
             first_resolver: self.resolvers().first().copied(),

@@ -145,6 +145,7 @@ pub(super) fn own_objects(service: &Service, scope: PolicyScope) -> OwnObjects {
         scope == PolicyScope::AssumeProtect || policy.mode == netenf_api::Mode::Protect
     });
     applicable.policies.extend(applying.map(MonitoredPolicy::in_protect_mode));
+    applicable.leave_open(&resources, scope);
     OwnObjects { resources, applicable, monitored_policies }
 }
 

@@ -113,6 +113,7 @@ impl FlushTask {
         let edges = self.built.working_edges();
         learning.status.set_learned(&funnel, edges, until, now());
         learning.metrics.set_learned(learning.source.name(), &funnel, edges, proposals);
+        learning.status.set_unenforced(self.violations.enforcement.proof());
         learning.metrics.set_differences(self.violations.differences);
         learning.metrics.observe_flush(started.elapsed());
         waiting.map(|objects| SavedCounts { collected: now(), until, is_final: false, objects })

@@ -5,7 +5,8 @@ use std::sync::{Arc, PoisonError};
 use netenf_api::Backend;
 use netenf_flows::live::Start;
 use netenf_flows::{Delivery, Record};
-use netenf_learn::{Observation, Timestamp};
+use netenf_learn::{Observation, Timestamp, Verdict};
+use netenf_proto::netenf::v1::Provider;
 use netenf_tls::CertificateStore;
 use tokio::sync::{mpsc, watch};
 
@@ -63,6 +64,10 @@ impl Sockets {
     /// Takes a part of a list. Each list is complete, so the next one makes up for a loss.
     pub(super) fn receive(&mut self, delivery: Delivery, learning: &Learning) {
         match delivery {
+            // Only Goldmane's flows of short and blocked calls lack the address.
+            Delivery::Record(Record::Flow(socket))
+                if socket.verdict != Verdict::Forwarded
+                    && learning.source.provider() != Provider::Calico => {}
             Delivery::Record(Record::Flow(socket)) if self.waiting.len() < MAX_WAITING => {
                 self.waiting.push(socket);
             }

@@ -6,6 +6,7 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
+use netenf_analysis::monitor::Handshakes;
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Snapshot, Timestamp, Verdict};
@@ -36,6 +37,8 @@ pub(super) struct Term {
     pub(super) learner: Learner<Arc<RwLock<Index>>>,
     /// Empty while a flush uses it.
     violations: ViolationTracker,
+    /// Those since the last flush.
+    handshakes: Handshakes,
     /// Empty while a flush uses it.
     built: BuildCache,
     /// The snapshot of the last flush, while some of its proposals are not built.
@@ -87,6 +90,7 @@ impl Term {
             learning: Arc::clone(learning),
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),
             violations: ViolationTracker::default(),
+            handshakes: Handshakes::default(),
             overlap: resume
                 .span()
                 .filter(|_| learning.source.history() == History::Recent)
@@ -178,6 +182,7 @@ impl Term {
             self.learner.add_interruption(&silence);
         }
         self.sockets.follow(&observation);
+        self.handshakes.add(&observation);
         if observation.verdict == Verdict::Audit {
             self.learning.status.add_audited(&observation);
         }
@@ -435,7 +440,10 @@ impl Term {
         work: Work,
     ) -> FlushTask {
         let receipts = match work {
-            Work::Flush { .. } => mem::take(&mut self.received),
+            Work::Flush { .. } => {
+                self.violations.handshakes = mem::take(&mut self.handshakes);
+                mem::take(&mut self.received)
+            }
             // These reports arrived after the snapshot.
             Work::Backlog => Vec::new(),
         };

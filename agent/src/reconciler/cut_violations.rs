@@ -47,8 +47,10 @@ impl Reconciler {
 
     fn policies_in(&self, namespace: &str) -> Vec<Resource> {
         let cache = self.cache.lock();
-        let keys = cache.policies.range(ObjectKey::new(namespace, "")..).map(|(key, _)| key);
-        let own = keys.take_while(|key| key.namespace == namespace);
-        own.filter_map(|key| cache.policy(key)).map(Resource::from).collect()
+        cache
+            .outlines_in(namespace)
+            .filter_map(|(key, _)| cache.policy(key))
+            .map(Resource::from)
+            .collect()
     }
 }

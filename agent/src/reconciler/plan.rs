@@ -11,6 +11,7 @@ use netenf_learn::{self as learn, Limits};
 use netenf_objects::Enforcer;
 use netenf_objects::enforcer::ExtendedSupport;
 use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicyKind};
 use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
@@ -50,6 +51,8 @@ struct ClusterState {
     reach: Option<Reach>,
     /// Pods that the policy's selectors miss.
     missed_pods: Vec<String>,
+    /// The workloads that a default-deny does not select.
+    missed_workloads: Vec<learn::Workload>,
     bypassed_by: Option<netenf_policy::PolicyObject>,
     /// The nodes that must acknowledge the policy.
     nodes: Option<reconcile::NodeVersions>,
@@ -124,12 +127,11 @@ impl Reconciler {
         if !cache.is_for_application(key) {
             return None;
         }
-        let rest = cache.policies.range(ObjectKey::new(&key.namespace, "")..);
-        let own = rest.take_while(|(other, _)| other.namespace == key.namespace);
+
         // A foreign NetworkPolicy of that name, such as an exported one, stays in force.
-        let ending = own.filter(|(other, policy)| {
+        let ending = cache.outlines_in(&key.namespace).filter(|(other, policy)| {
             let native = cache.native_metadata(NativePolicyKind::NetworkPolicy, other);
-            policy.outline.mode_in_force() == Mode::Monitor
+            policy.mode_in_force() == Mode::Monitor
                 && native.is_none_or(|native| native.owner_references.is_some())
         });
         let ending: Vec<String> = ending.map(|(other, _)| other.name.clone()).collect();
@@ -153,6 +155,14 @@ impl Reconciler {
                 .flat_map(|policy| self.plan_enforcement(cache, (key, policy), cluster, None));
             steps.filter(|step| matches!(step, Step::Delete(_) | Step::Replace(_)))
         };
+        let mode_of = |name: &str| {
+            Some(cache.outline(&ObjectKey::new(&key.namespace, name))?.mode_in_force())
+        };
+        if let Some(step) =
+            policy.and_then(|policy| reconcile::reconcile_hook_copy(policy, mode_of))
+        {
+            return vec![step];
+        }
         let revert = policy.map(|policy| reconcile::reconcile_revert(policy, &now_in_seconds()));
         if let Some(steps) = revert.filter(|steps| !steps.is_empty()) {
             return end_blocking().chain(steps).collect();
@@ -221,8 +231,23 @@ impl Reconciler {
         let mut kinds = NativePolicyKind::COMPANIONS
             .into_iter()
             .filter(|kind| wanted.is_none_or(|wanted| wanted == *kind));
+        let (mut enforced, mut unenforced) = (Vec::new(), Vec::new());
+        if DefaultDeny::of(policy).is_some() {
+            for (other, outline) in cache.outlines_in(&key.namespace) {
+                match cache.native_metadata(NativePolicyKind::NetworkPolicy, other) {
+                    Some(_) => enforced.push(outline),
+                    None => unenforced.push(outline),
+                }
+            }
+        }
         reconcile::reconcile_policy(&reconcile::PolicyState {
             policy,
+            neighbors: reconcile::Neighbors {
+                parts: &cache.default_deny_parts(key),
+                enforced: &enforced,
+                unenforced: &unenforced,
+                missed: &cluster.missed_workloads,
+            },
             native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key).as_ref(),
             backend: self.backend,
             enforcer: cluster.enforcer,
@@ -243,6 +268,23 @@ impl Reconciler {
         })
     }
 
+    fn missed_workloads(&self, policy: &WorkloadNetworkPolicy) -> Option<Vec<learn::Workload>> {
+        let closing = DefaultDeny::of(policy).filter(|closing| !closing.pods().is_empty())?;
+        let namespace = policy.metadata.namespace.as_ref()?;
+        let without_status = |other: &WorkloadNetworkPolicy| WorkloadNetworkPolicy {
+            metadata: other.metadata.clone(),
+            spec: other.spec.clone(),
+            status: None,
+        };
+        let neighbors: Vec<_> = self
+            .cache
+            .lock()
+            .outlines_in(namespace)
+            .map(|(_, other)| without_status(other))
+            .collect();
+        Some(self.enforcement.missed_workloads(closing, &neighbors))
+    }
+
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, policy: Option<&WorkloadNetworkPolicy>) -> ClusterState {
         let missed_pods = policy.map(|policy| self.enforcement.missed_pods(policy));
@@ -250,6 +292,7 @@ impl Reconciler {
             || (self.enforcement.enforcer(), None),
             |policy| self.enforcement.of_policy(policy),
         );
+        let missed_workloads = policy.and_then(|policy| self.missed_workloads(policy));
         let bypassed_by = policy.and_then(|policy| self.enforcement.bypassed_by(policy));
         let has_dns_proxy = policy.is_some_and(|policy| self.enforcement.has_dns_proxy(policy));
         let waiting = policy.filter(|_| self.enforcement.waits_for_nodes());
@@ -261,6 +304,7 @@ impl Reconciler {
             has_dns_proxy,
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
+            missed_workloads: missed_workloads.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),
             api_server_with_tunnels: self.enforcement.api_server_with_tunnels(),
             extended_support: self.enforcement.extended_support(),

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::Reconciler;
 use crate::export;
+use crate::object_cache::owner_key;
 use crate::object_key::ObjectKey;
 use crate::unconfirmed_writes::{ExpectedState, ObjectKind};
 
@@ -75,8 +76,12 @@ impl Reconciler {
             };
             let kind = ObjectKind::of(&object);
             self.check_before_write(key, &object, operation).await?;
+            let target = match &object {
+                ManagedObject::Native(native) => owner_key(native),
+                ManagedObject::CustomResource(_) => None,
+            };
             let expected = self.write(object, &mut written, operation).await?;
-            self.record_write(key, kind, expected);
+            self.record_write(target.as_ref().unwrap_or(key), kind, expected);
         }
         Ok(())
     }

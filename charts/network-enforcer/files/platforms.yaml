@@ -28,7 +28,7 @@ hiddenFromNodeAgents:
   fix: turn on Hubble Relay with az aks update --resource-group GROUP --name CLUSTER --enable-acns
 - name: Cilium
   daemonSets: [cilium]
-  fix: turn on Hubble Relay with hubble.relay.enabled=true in Cilium's chart; outside kube-system, also set the provider cilium and its endpoint
+  fix: turn on Hubble Relay with hubble.relay.enabled=true in Cilium's chart; if several namespaces have one, set the provider cilium and its endpoint
 - name: EKS Fargate
   nodeLabels: {eks.amazonaws.com/compute-type: fargate}
   fix: run the workloads on a node group

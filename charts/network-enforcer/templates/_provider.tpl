@@ -23,11 +23,22 @@ reason: the cluster has no Hubble Relay, Goldmane or ztunnel
 
 {{/* The row of files/platforms.yaml for the cluster's Hubble Relay. Takes $; use it with fromYaml. */}}
 {{- define "netenf.relay" -}}
+{{- $found := dict }}
 {{- range (.Files.Get "files/platforms.yaml" | fromYaml).relays }}
   {{- if and (lookup "v1" "Service" .namespace "hubble-relay") (or (not .daemonSet) (lookup "apps/v1" "DaemonSet" "kube-system" .daemonSet)) }}
-    {{- toYaml . }}{{ break }}
+    {{- $found = . }}{{ break }}
   {{- end }}
 {{- end }}
+{{- if not (or $found (lookup "v1" "Service" "calico-system" "goldmane")) }}
+  {{- /* Cilium's chart in another namespace. Any tenant could create such a Service, but not this binding. */}}
+  {{- range $account := (lookup "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" "cilium").subjects }}
+    {{- with dig "spec" "ports" list (lookup "v1" "Service" ($account.namespace | default "kube-system") "hubble-relay") }}
+      {{- $endpoint := printf "hubble-relay.%s.svc:%v" $account.namespace (first .).port }}
+      {{- $found = dict "namespace" $account.namespace "endpoint" $endpoint "values" (dict "tls.serverName" "ui.hubble-relay.cilium.io") }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- toYaml $found }}
 {{- end }}
 
 {{/* Why node agents would see nothing, and the fix; empty if they see the traffic. Takes $. */}}

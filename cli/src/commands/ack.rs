@@ -7,7 +7,7 @@ use netenf_proposals::label_selector;
 
 use netenf_workflow::{AcknowledgeRequest, ConnectionRef};
 
-use crate::args::{DryRunArgs, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs, OutputDir};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, print};
 use crate::wiring::connections::ObjectFiles;
@@ -57,6 +57,8 @@ pub(crate) struct Args {
     yes: bool,
     #[command(flatten)]
     objects: ObjectFiles,
+    #[command(flatten)]
+    pub(super) output_dir: OutputDir,
     #[command(flatten)]
     dry_run: DryRunArgs,
     /// Output: name

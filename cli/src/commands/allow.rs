@@ -1,7 +1,8 @@
 //! `allow`: adds rules for connections, uncovered items, violations and suggested port ranges.
 
 use ipnet::IpNet;
-use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::query::{NoRecordedSelectors, QueryContext};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Direction;
 use netenf_policy::ExtendedTarget;
 use netenf_proposals::lifecycle::{AllowedPeer, Resource, rules_with_evidence};
@@ -9,7 +10,7 @@ use netenf_proposals::text::{PeerNames, port_text};
 use netenf_workflow::{AllowBy, AllowRequest, ConnectionRef, Level, StoreView as _};
 
 use super::check::parse_destination;
-use crate::args::{DryRunArgs, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs, OutputDir};
 use crate::error::{CommandError, Exit};
 use crate::output::list_some;
 use crate::wiring::connections::{ObjectFiles, parse_cidr};
@@ -17,6 +18,8 @@ use crate::wiring::session::Session;
 
 mod effect;
 mod into;
+mod manifests;
+mod plan;
 mod request;
 
 /// Allow a connection that is blocked, or would be blocked in protect mode
@@ -33,7 +36,7 @@ mod request;
 /// were seen. The port behind a node port is opened to everyone, unless you give --cidr. Peers
 /// that no address matches get an extended rule: on Cilium the API server, nodes, the ingress proxy
 /// and pods of another cluster.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 #[command(after_help = "Examples:
   # Allow a connection before it is made for the first time
   kubectl netenf allow --from deployment/web --to statefulset/db:5432 -n shop --dir policies
@@ -56,10 +59,10 @@ pub(crate) struct Args {
     /// IDs that violations, diff or the preflight print
     #[arg(value_name = "ID", required_unless_present = "from", conflicts_with = "from")]
     ids: Vec<String>,
-    /// The client: a workload, an address, a CIDR, apiserver or world
+    /// The client, as check names it
     #[arg(long, value_name = "ENDPOINT", requires = "to")]
     from: Option<String>,
-    /// The server and the port of its pods: a workload, an address, a CIDR, a domain name or apiserver
+    /// The server, as check names it, with the port of its pods or of its Service
     #[arg(long, value_name = "ENDPOINT:PORT", requires = "from")]
     to: Option<String>,
     /// Allow each address that was seen (the default for external peers)
@@ -87,17 +90,23 @@ pub(crate) struct Args {
     #[command(flatten)]
     objects: ObjectFiles,
     #[command(flatten)]
+    pub(super) output_dir: OutputDir,
+    #[command(flatten)]
     dry_run: DryRunArgs,
 }
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if let Some(path) = &args.into.path {
-        return args.allow_into(global, path);
+    match &args.into.path {
+        Some(path) => args.allow_in_files(global, path),
+        None => Ok(allow(global, args)?.unwrap_or(Exit::Done)),
     }
+}
+
+/// Changes netenf's own policies. `None` if `--into` finds nothing to do in them.
+fn allow(global: &GlobalArgs, args: &Args) -> Result<Option<Exit>, CommandError> {
     // An ID needs no namespace, so that of the context does not limit the search.
-    let store = &global.with_store()?;
-    let connections = args.connections(store)?;
+    let store = &args.with_store(global)?;
     let session = Session::open_for_change(store, "allow", args.dry_run.mode)?.with_all_tables();
     let by = match args {
         Args { cidr, .. } if !cidr.is_empty() => AllowBy::Networks(cidr),
@@ -107,10 +116,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Args { peer: true, .. } => AllowBy::Peer,
         Args { .. } => AllowBy::Narrowest,
     };
-    let traffic = args.objects.traffic_for(&connections, &session, store)?;
+    let (connections, traffic) = args.connections(&session, store)?;
     let request =
         AllowRequest { connections: &connections, by, namespace: global.selected_namespace() };
     let mut plan = netenf_workflow::allow(&session, traffic.as_ref(), request)?;
+    if args.into.path.is_some() && args.from.is_some() && plan.operations.is_empty() {
+        return Ok(None);
+    }
     // The plan has a line about each connection that it opens at both ends.
     if plan.follow_ups.len() >= connections.len()
         || connections.iter().all(|connection| connection.id_of_entry().is_none())
@@ -118,7 +130,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         if args.dry_run.mode.is_some() {
             session.add_diffs(&mut plan)?;
         }
-        return session.execute_for_connections(global, plan);
+        return session.execute_for_connections(global, plan).map(Some);
     }
 
     session.add_diffs(&mut plan)?;
@@ -127,7 +139,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         .filter_map(|after| describe_new_rules(&session.find(&after.key())?.object, after))
         .collect();
     plan.follow_ups.extend(new_rules.into_iter().map(|text| Level::Info.message(text)));
-    session.await_agent(global, session.execute(global, plan)?)
+    session.await_agent(global, session.execute(global, plan)?).map(Some)
 }
 
 /// Says what the new rules allow, which an ID does not; `None` if no rule is new.
@@ -159,19 +171,42 @@ fn describe_new_rules(before: &Resource, after: &Resource) -> Option<String> {
 }
 
 impl Args {
-    fn connections(&self, global: &GlobalArgs) -> Result<Vec<ConnectionRef>, CommandError> {
-        let (Some(from), Some(to)) = (&self.from, &self.to) else {
-            return Ok(self.ids.iter().cloned().map(ConnectionRef::Id).collect());
-        };
-        let (server, port, protocol) = parse_destination(to)?;
-        let parse =
-            |text| EndpointPattern::parse(without_external(text), global.selected_namespace());
-        let (client, server) = (parse(from)?, parse(server)?);
-        Ok(vec![ConnectionRef::Ends { client, server, transport: (protocol, port) }])
+    /// The ends of `--from` and `--to`, without the port.
+    fn named_ends(&self) -> Result<Vec<String>, CommandError> {
+        let (Some(from), Some(to)) = (&self.from, &self.to) else { return Ok(Vec::new()) };
+        Ok(vec![from.clone(), parse_destination(to)?.0.to_owned()])
     }
-}
 
-/// Removes the prefix with which messages name an outside server.
-fn without_external(endpoint: &str) -> &str {
-    endpoint.strip_prefix("external/").filter(|rest| rest.contains(['.', ':'])).unwrap_or(endpoint)
+    /// The connections, and the traffic in which they are found. An end with several workloads
+    /// gives a connection for each.
+    fn connections(
+        &self,
+        session: &Session,
+        global: &GlobalArgs,
+    ) -> Result<(Vec<ConnectionRef>, Option<RecordedTraffic>), CommandError> {
+        let (Some(from), Some(to)) = (&self.from, &self.to) else {
+            let connections: Vec<_> = self.ids.iter().cloned().map(ConnectionRef::Id).collect();
+            let traffic = self.objects.traffic_for(&connections, session, global)?;
+            return Ok((connections, traffic));
+        };
+        let (to, port, protocol) = parse_destination(to)?;
+        let traffic = self.objects.traffic(session, global)?;
+        let context = QueryContext {
+            index: &traffic.index,
+            resources: &[],
+            namespace: global.selected_namespace(),
+            recorded_selectors: &NoRecordedSelectors,
+            trust_domain: None,
+        };
+        let clients = context.single_clients(from)?;
+        let mut connections = Vec::new();
+        for (server, port) in context.single_servers(to, (protocol, port))? {
+            connections.extend(clients.iter().map(|client| ConnectionRef::Ends {
+                client: client.clone(),
+                server: server.clone(),
+                transport: (protocol, port),
+            }));
+        }
+        Ok((connections, Some(traffic)))
+    }
 }

@@ -108,6 +108,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
         return Err(netenf_client::ClientError::NoCluster.into());
     };
+    args.input.render_for(Some(cluster), &[]);
     let mut inputs = args.input.read(namespace, Detail::All)?;
     inputs.fetch(cluster)?;
     let derivation = args.input.derive(&inputs, None)?;

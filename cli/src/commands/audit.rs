@@ -14,6 +14,7 @@ use crate::wiring::policies::overview::report_unread;
 mod environments;
 mod lines;
 mod text;
+mod undeployed;
 
 /// Show how exposed each namespace is, and what is wrong with anybody's policies
 ///

@@ -26,10 +26,11 @@ use json::AnswerJson;
 /// or the verdict depends on something unknown, such as the address of a domain name.
 ///
 /// An endpoint is [NAMESPACE/]KIND/NAME, [NAMESPACE/]pod/NAME, node/NAME, namespace/NAME, an
-/// address, a CIDR outside the cluster, a domain name, world, host or apiserver. The destination
-/// can also be a Service: [NAMESPACE/]svc/NAME, its address or its DNS name. Services, node ports
-/// and host ports are followed to the pods that accept the connection. If an endpoint has several
-/// pods, the connection must be allowed for all of them; otherwise it is denied or partly allowed.
+/// address, a CIDR outside the cluster, a domain name, world, host, apiserver or entity/ingress.
+/// KIND can be that of a release, or svc. The destination can also be the address or the DNS name
+/// of a Service. Services, node ports and host ports are followed to the pods that accept the
+/// connection. If an endpoint has several pods, the connection must be allowed for all of them;
+/// otherwise it is denied or partly allowed.
 ///
 /// --expect checks a YAML file with the lists allow and deny, whose entries have from, to and
 /// except. Every pair must have that verdict, and a deny without a port covers all ports. It exits
@@ -66,6 +67,9 @@ pub(crate) struct Args {
     dry_run: bool,
     #[command(flatten)]
     input: PolicyInput,
+    /// Lay the files over the objects of the kubeconfig's cluster, which show the pods that they lack
+    #[arg(long, conflicts_with = "cluster_state")]
+    from_cluster: bool,
     /// Output: json, or with --expect junit
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<Format>,
@@ -79,6 +83,8 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    let cluster = if args.from_cluster { Some(global.connect()?) } else { global.cluster.clone() };
+    let global = &GlobalArgs { cluster, ..global.clone() };
     if let Some(file) = &args.expect {
         return expect::run(global, args, file);
     }
@@ -94,8 +100,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let context = policies.query_context(global);
     let query = Query::parse(&context, from, destination, (protocol, port))?;
     query.note.iter().for_each(|note| report_note(note));
-    let mut answer = query.evaluate(&context, &policies.reachability())?;
-    policies.doubt_stand_ins(&query, &mut answer);
+    let answer = policies.checker(global, &policies.reachability()).answer(&query)?;
     answer.notes.iter().for_each(|note| report_note(note));
     print(&match args.output {
         None => text(&query, &answer),
@@ -120,7 +125,7 @@ pub(super) fn parse_destination(text: &str) -> Result<(&str, u16, Protocol), Com
         )
     };
     let (endpoint, port) = text.rsplit_once(':').ok_or_else(|| invalid("has no port"))?;
-    let is_bracketed = endpoint.starts_with('[') && endpoint.ends_with(']');
+    let is_bracketed = endpoint.contains('[') && endpoint.ends_with(']');
     if endpoint.contains(':') && !is_bracketed {
         return Err(invalid("has no port, or an IPv6 address without brackets"));
     }

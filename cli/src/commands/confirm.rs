@@ -8,7 +8,7 @@ use netenf_proposals::lifecycle::{Resource, end_of_trial};
 use netenf_proposals::text::{Subcommand, format_duration};
 use netenf_workflow::{LOADING_TIME, Level, Plan};
 
-use crate::args::{DryRunArgs, GlobalArgs};
+use crate::args::{DryRunArgs, GlobalArgs, OutputDir};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::wiring::StateArgs;
@@ -57,6 +57,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "TIME",  value_parser = clock::parse_seconds)]
     wait: Option<i64>,
     #[command(flatten)]
+    pub(super) output_dir: OutputDir,
+    #[command(flatten)]
     dry_run: DryRunArgs,
 }
 
@@ -67,11 +69,13 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let global = &args.namespaces.with_store(global)?;
     let session = Session::open_for_change(global, "confirm", args.dry_run.mode)?;
+    session.require_applied()?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
     if args.namespaces.is_given() {
         args.namespaces.retain(&mut found, &session.index(&StateArgs::default(), global)?)?;
     }
+    global.reporter.send(DenialReports::read(global).warnings());
     session.execute(global, netenf_workflow::confirm(&session, &found)?)
 }
 
@@ -80,10 +84,12 @@ fn confirm_namespace(
     args: &Args,
     namespace: &str,
 ) -> Result<Exit, CommandError> {
+    let reports = DenialReports::read(global);
+    global.reporter.send(reports.warnings());
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
     let wait = time_to_wait(global, &session, namespace, args.wait);
     let is_written = !plan.operations.is_empty() && args.dry_run.mode.is_none();
-    if is_written && DenialReports::check(global) == DenialReports::Never {
+    if is_written && reports.are_missing() {
         // No report of a blocked connection can arrive, so there is nothing to wait for.
         return session.execute_for_namespace(namespace, plan);
     }
@@ -100,6 +106,9 @@ fn confirm_namespace(
         global.reporter.send([Level::Info.message(text)]);
         drop(session);
         std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
+        global.reporter.send(
+            DenialReports::read(global).warnings().filter(|_| reports.warnings().next().is_none()),
+        );
         (session, plan) = check_trial(global, args, namespace)?;
     }
     session.execute_for_namespace(namespace, plan)
@@ -137,12 +146,14 @@ fn check_trial(
 ) -> Result<(Session, Plan), CommandError> {
     let (session, state) =
         (Session::open_for_change(global, "confirm", args.dry_run.mode)?, &StateArgs::default());
+    session.require_applied()?;
+    session.include_whole_namespace();
     let traffic = session.expected_traffic(state, global)?;
     let result = netenf_workflow::confirm_namespace(&session, namespace, &traffic)?;
     if result.undecided.is_empty() && !result.plan.has_errors() {
         return Ok((session, result.plan));
     }
-    Undecided { connections: &result.undecided, namespace, state }.print()?;
+    Undecided { connections: &result.undecided, namespace, state, is_release: false }.print()?;
     print_checks(&result)?;
     Err(CommandError::negative(format!("nothing was confirmed in namespace {namespace}"))
         .with_hint("follow the steps above, and repeat the command before the trial ends"))

@@ -108,7 +108,16 @@ fn demote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let demoted = found.iter().map(|stored| &stored.object);
     if demoted.clone().any(|policy| policy.mode_in_force() == Some(Mode::Protect)) {
         global.reporter.send(match index.map_or_else(|| session.index(&args.state, global), Ok) {
-            Ok(index) => netenf_workflow::isolation_warnings(demoted, &index),
+            Ok(index) => {
+                let mut warnings =
+                    netenf_workflow::isolation_warnings(&session, demoted.clone(), &index);
+                warnings.extend(netenf_workflow::opening_warnings(
+                    &session,
+                    &demoted.collect::<Vec<_>>(),
+                    &index,
+                ));
+                warnings
+            }
             Err(error) => vec![Level::Warning.message(format!(
                 "cannot check whether other policies isolate these pods: {}",
                 error.describe(crate::output::place())

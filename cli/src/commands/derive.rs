@@ -158,6 +158,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut live = needs_cluster.then(|| connect(global, &args.input)).transpose()?;
     let namespace =
         live.as_ref().unwrap_or(global).namespace.clone().unwrap_or_else(|| "default".to_owned());
+    args.input
+        .render_for(live.as_ref().and_then(|live| live.cluster.as_ref()), &args.cluster_state);
     let mut inputs = args.input.read(&namespace, Detail::Declared)?;
     inputs.read_state(&args.cluster_state)?;
     if let Some(cluster) = live.as_ref().and_then(|live| live.cluster.as_ref()) {

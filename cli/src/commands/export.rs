@@ -13,11 +13,14 @@ use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::backend::dns_proxy_spec;
+use netenf_proposals::default_deny::{DefaultDeny, MAX_PARTS};
 use netenf_proposals::lifecycle::Mapping;
+use netenf_proposals::manifest::to_manifest;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, native_policy};
 use netenf_store::{Resource, Stored};
+use netenf_workflow::StoreView as _;
 use serde_json::json;
 
 use crate::args::GlobalArgs;
@@ -26,7 +29,6 @@ use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::read_index;
 use crate::wiring::derivation::store::{application_files, native_files};
-use crate::wiring::manifest::to_manifest;
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
@@ -134,8 +136,15 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let (mut files, mut added) = (Vec::new(), Vec::new());
     let mut skipped = Vec::new();
     let mut target = portable::Target::new(&args.portable, &index);
+    // A default-deny that is applied first blocks everything until the other policies follow.
+    selected.sort_by_key(|stored| {
+        stored
+            .object
+            .as_policy()
+            .and_then(DefaultDeny::of)
+            .is_some_and(|closing| closing.pods().is_empty())
+    });
     for stored in &selected {
-        let policy = args.policy(&stored.object);
         if let Some(suspension) = stored.object.suspension() {
             report(&escaped(&format!(
                 "warning: the {} was suspended {suspension}; a manifest does not carry that",
@@ -143,8 +152,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             )));
         }
         let count = files.len() + added.len();
-        match policy {
-            Some(mut policy) if args.into.is_none() => {
+        for mut policy in args.parts(&session, &stored.object) {
+            if args.into.is_none() {
                 let is_written = args.form == Form::Wnp
                     || policy.mode_in_force() == Mode::Protect
                     || index.dry_run_support() == DryRunSupport::Honoured;
@@ -152,14 +161,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                     policy = Arc::unwrap_or_clone(adapted);
                 }
                 files.extend(args.files(policy, &index)?);
-            }
-            // This also checks the fields.
-            Some(policy)
-                if native_policy::native_policy(&policy, DryRunSupport::Unknown)?.is_some() =>
-            {
+            } else if native_policy::native_policy(&policy, DryRunSupport::Unknown)?.is_some() {
                 added.push(Resource::from(policy));
             }
-            Some(_) | None => {}
         }
         if files.len() + added.len() == count {
             skipped.push(&stored.object);
@@ -217,7 +221,7 @@ impl Args {
         // A folder whose counters cannot be read can still be exported.
         let state = session.state();
         let has_objects = self.state.has_files() || global.cluster.is_some();
-        let read = || session.preflight_traffic(&self.state, global);
+        let read = || session.expected_traffic(&self.state, global);
         if has_objects && state.is_ok() {
             let traffic = read()?;
             self.namespaces.retain(selected, &traffic.index)?;
@@ -268,6 +272,19 @@ impl Args {
             )
         };
         folder::RemovalScope { form: self.form, scope }
+    }
+
+    /// The policies to export for an object. A default-deny may need several NetworkPolicies.
+    fn parts(&self, session: &Session, object: &Resource) -> Vec<WorkloadNetworkPolicy> {
+        let Some(policy) = self.policy(object) else { return Vec::new() };
+        let Some(closing) = DefaultDeny::of(&policy).filter(|_| self.form == Form::Native) else {
+            return vec![policy];
+        };
+        let neighbors: Vec<_> = session
+            .objects_in(&object.key().namespace)
+            .filter_map(|other| self.policy(other))
+            .collect();
+        closing.parts(&closing.open_pods(&neighbors), MAX_PARTS)
     }
 
     /// The policy to export; `None` for a proposal that is not exported.

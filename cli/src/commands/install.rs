@@ -37,6 +37,8 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 const OPEN_CONNECTIONS: &str = "this source misses connections that are open already, such as database pools; \
     a pod on each node finds them, with the node's PID and network namespaces, but without root or capabilities";
 
+const DROPS: &str = "the node agents do not see blocked connections; they can with an nftables table that only watches";
+
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Install or upgrade the agent in the cluster
@@ -111,12 +113,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let dry_run = [&arguments[..], &["--dry-run=server".to_owned()]].concat();
         let planned: Value = helm.query("install the chart", &dry_run)?;
         arguments.extend(args.offer_certificates(&helm, &release, &planned)?);
-        if is_new
-            && lacks_sockets(&planned)
-            && can_ask()
-            && !args.yes
-            && args.dry_run.mode.is_none()
-        {
+        let is_asked = can_ask() && !args.yes && args.dry_run.mode.is_none();
+        if is_asked && lacks_drops(&planned) {
+            report(DROPS);
+            arguments.push(format!("--set=nodeAgent.reportDrops={}", agrees("add that table")?));
+        }
+        if is_asked && is_new && lacks_sockets(&planned) {
             report(OPEN_CONNECTIONS);
             arguments.push(format!("--set=nodeAgent.sockets={}", agrees("run these pods")?));
         }
@@ -124,6 +126,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let answer: Value = helm.query("install the chart", &arguments)?;
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
     report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
+    if lacks_drops(&answer) {
+        let command = Subcommand::Install.with(["--set", "nodeAgent.reportDrops=true"]);
+        report_advice(advice![format!("note: {DROPS}\nhint: run "), command]);
+    }
     if lacks_sockets(&answer) {
         let command = Subcommand::Install.with(["--sockets"]);
         report_advice(advice![format!("warning: {OPEN_CONNECTIONS}\nhint: run "), command]);
@@ -157,6 +163,7 @@ impl Args {
         }
         Ok(json!({
             "controller": {"provider": {"name": "auto"}},
+            "nodeAgent": {"reportDrops": true},
             "telemetry": {"collectorStrategy": "none"},
         }))
     }
@@ -258,10 +265,19 @@ fn lacks_sockets(release: &Value) -> bool {
     provider_of(release) != Some("node") && release["config"]["nodeAgent"]["sockets"].is_null()
 }
 
+/// Whether the node agents miss blocked connections, and the user has not decided about that.
+fn lacks_drops(release: &Value) -> bool {
+    let values = &release["config"]["nodeAgent"];
+    provider_of(release) == Some("node")
+        && values["reportDrops"].is_null()
+        && values["enforce"] != true
+}
+
 /// The chart's defaults for the connection to the source of flows.
 fn default_connection() -> Value {
     let text = CHART.get_file("values.yaml").and_then(|file| file.contents_utf8());
-    let all: Value = serde_saphyr::from_str(text.unwrap_or_default()).unwrap_or_default();
+    let all: Value =
+        netenf_objects::object::from_yaml(text.unwrap_or_default()).unwrap_or_default();
     json!({
         "controller": {"provider": {"endpoint": "", "tls": all["controller"]["provider"]["tls"]}},
         "nodeAgent": {"certificateSecret": ""},

@@ -6,7 +6,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::DenyAll;
-use netenf_store::Resource;
+use netenf_proposals::manifest;
 use netenf_workflow::{Level, Plan, PromoteRequest};
 
 use crate::args::{DryRunArgs, GlobalArgs};
@@ -14,7 +14,9 @@ use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, escaped, pluralize, report};
 use crate::wiring::StateArgs;
-use crate::wiring::manifest;
+use crate::wiring::cluster_state::report_escaped;
+use crate::wiring::denial_reports::DenialReports;
+use crate::wiring::manifest::ManifestFolder;
 use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::retry;
 use crate::wiring::selection::Selection;
@@ -32,10 +34,10 @@ mod preflight_table;
 ///
 /// namespace/NAME covers both directions of every workload. With --protect it asks about each connection
 /// that would be blocked, and on a cluster it starts a trial of ten minutes, which confirm ends. Future
-/// workloads can then only use DNS.
+/// workloads can then only use DNS. Repeat it with -f before each release, and it asks about what is new.
 ///
 /// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 #[command(after_help = "Examples:
   # Monitor a whole namespace; it says when to repeat this with --protect
   kubectl netenf promote namespace/shop --dir policies
@@ -48,7 +50,6 @@ mod preflight_table;
 
   # Protect a workload, and deny its uncovered connections
   kubectl netenf promote sts/db -n shop --protect --deny-uncovered all --dir policies")]
-#[command(mut_args = crate::wiring::StateArgs::with_filename)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -65,6 +66,9 @@ pub(crate) struct Args {
     protect: bool,
     #[command(flatten)]
     state: StateArgs,
+    /// Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)
+    #[arg(short, long, value_name = "PLACE")]
+    filename: Vec<PathBuf>,
     /// Minimum recorded time for --protect
     #[arg(long, value_name = "TIME", default_value = "24h", value_parser = clock::parse_seconds)]
     min_window: i64,
@@ -109,12 +113,15 @@ pub(crate) struct Args {
     /// For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers
     #[arg(long, conflicts_with_all = ["protect", "resume"])]
     dns_proxy: bool,
+    /// Only let the scrapers and ingress controllers of namespace/NAME call every TCP port of every pod
+    #[arg(long, conflicts_with_all = ["protect", "resume", "dns_proxy", "output"])]
+    future_targets: bool,
     /// End a suspension by demote --suspend, and change no mode
     #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
     resume: bool,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
-    #[arg(long = "output-dir", alias = "gitops", value_name = "DIR", conflicts_with_all = ["revert_after", "dry_run"])]
-    gitops: Option<PathBuf>,
+    #[arg(long = "output-dir", alias = "gitops", value_name = "DIR")]
+    pub(super) gitops: Option<PathBuf>,
     /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
@@ -127,6 +134,11 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    if !args.state.rendered.is_empty() {
+        let cluster = global.with_store().ok().and_then(|store| store.cluster);
+        args.state.rendered.repository.render_for(cluster.as_ref(), &args.state.cluster_state);
+    }
+    let args = &args.with_manifests()?;
     // These flags would also accept the new connection, which nobody has seen.
     let accepts_any_connection = args.accept.contains(&CheckName::Traffic)
         || args.accept_uncovered.iter().any(|id| id == "all");
@@ -146,11 +158,16 @@ fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     if let Some(name) = target.filter(|_| !args.resume) {
         return namespace::run(global, args, name);
     }
+    // A proposal is written anew each time. Protect mode keeps what its manifest has by now.
+    let global = &GlobalArgs {
+        manifests: global.manifests.clone().filter(|_| args.protect),
+        ..global.clone()
+    };
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
     let is_all =
         args.all || args.namespaces.is_given() || (global.cluster.is_some() && !args.resume);
     let mut found = args.selection.find_for_change(&session, global, is_all)?;
-    let read = || session.preflight_traffic(&args.state, global);
+    let read = || session.expected_traffic(&args.state, global);
     let traffic = args.namespaces.is_given().then(read).transpose()?;
     if let Some(traffic) = &traffic {
         args.namespaces.retain(&mut found, &traffic.index)?;
@@ -182,10 +199,14 @@ fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     } else {
         plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
     }
+    if args.protect && !plan.operations.is_empty() {
+        plan.warnings.extend(DenialReports::read(global).warnings());
+    }
     let is_refused = args.protect && plan.has_errors() && plan.operations.is_empty();
     if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
         return args.write_manifests(global, folder, &plan);
     }
+
     args.confirm(&session, &mut plan)?;
     if args.output.is_some() {
         plan.results.clear();
@@ -214,10 +235,31 @@ pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
 }
 
 impl Args {
+    /// The same flags, with the objects of `--filename` in the state.
+    fn with_manifests(&self) -> Result<Self, CommandError> {
+        let mut args = self.clone();
+        match self.selection.namespace()? {
+            Some(namespace) if self.protect && !self.state.rendered.repository.is_given() => {
+                args.state.read_manifests(&self.filename, namespace, report_escaped)?;
+                if self.filename.iter().any(|path| path == Path::new("-")) {
+                    output::ask_on_terminal();
+                }
+            }
+            Some(_) | None => args.state.cluster_state.extend_from_slice(&self.filename),
+        }
+        Ok(args)
+    }
+
     /// Fails for objects that would not be read, and for flags that need a namespace.
     fn check_state(&self, namespace: Option<&str>) -> Result<(), CommandError> {
-        if namespace.is_none() && (self.dns_proxy || self.no_default_deny) {
-            let flag = if self.dns_proxy { "--dns-proxy" } else { "--no-default-deny" };
+        let flags = [
+            ("--dns-proxy", self.dns_proxy),
+            ("--future-targets", self.future_targets),
+            ("--no-default-deny", self.no_default_deny),
+        ];
+        if namespace.is_none()
+            && let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given)
+        {
             return Err(CommandError::usage(format!("{flag} is for a whole namespace"))
                 .with_hint("name it as namespace/NAME"));
         }
@@ -286,17 +328,18 @@ impl Args {
         plan: &Plan,
     ) -> Result<Exit, CommandError> {
         global.reporter.send(plan.warnings.iter().cloned());
-        manifest::write_manifests(folder, plan.objects().filter_map(Resource::as_policy))?;
-        if !self.accept_uncovered.is_empty() {
-            report(
-                "note: manifests do not record what you keep blocked, so it stays listed as uncovered",
-            );
+        let files = ManifestFolder::read(folder)?;
+        let edits = plan.objects().filter_map(|object| {
+            Some((
+                object.key(),
+                Some(manifest::update(files.file(&object.key()), object.as_policy()?)),
+            ))
+        });
+        if self.dry_run.mode.is_none() {
+            report(&escaped(
+                files.write(edits.collect())?.as_deref().unwrap_or("no manifest has changed"),
+            ));
         }
-        let (manifests, folder) = (pluralize(plan.operations.len(), "manifest"), folder.display());
-        report(&escaped(&format!(
-            "wrote {manifests} in {} mode to {folder}; nothing changes until they are applied",
-            self.mode()
-        )));
         Ok(if plan.has_errors() { Exit::Negative } else { Exit::Done })
     }
 }

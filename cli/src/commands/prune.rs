@@ -60,7 +60,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let session = Session::open_for_change(global, "prune", args.dry_run.mode)?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
-    let traffic = session.preflight_traffic(&args.state, global)?;
+    let traffic = session.expected_traffic(&args.state, global)?;
     args.namespaces.retain(&mut found, &traffic.index)?;
     let request = PruneRequest {
         unused_for: args.unused_for,

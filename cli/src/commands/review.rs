@@ -15,12 +15,12 @@ use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
 use crate::wiring::session::Session;
+use crate::wiring::user_files as files;
 
 mod cache;
 mod connections;
 mod event_loop;
 mod external;
-mod files;
 mod flow;
 mod job;
 mod plain;

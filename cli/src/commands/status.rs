@@ -1,13 +1,15 @@
 //! `status`: shows the counts of everything that was learned into a folder or a cluster.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Mode;
 use netenf_learn::Subjects;
 use netenf_learn::proposal::Funnel;
+use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::text::describe_unexpected_denials;
 use netenf_store::Resource;
+use netenf_workflow::{StoreView as _, missed_workloads};
 use serde::Serialize;
 
 use crate::args::GlobalArgs;
@@ -112,6 +114,7 @@ fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Ve
     ]
     .into_iter()
     .flatten()
+    .chain(open_pods(session, None))
     .collect()
 }
 
@@ -147,6 +150,21 @@ fn suspensions(session: &Session, namespace: Option<&str>) -> Option<String> {
         .then(|| format!("not enforced until promote --resume: {}", output::list_some(names, 3)))
 }
 
+/// Names the workloads that a default-deny of version 0.3 does not select.
+fn open_pods(session: &Session, namespace: Option<&str>) -> Vec<String> {
+    let policies =
+        session.objects().iter().filter_map(|stored| DefaultDeny::of(stored.object.as_policy()?));
+    let mut names: BTreeSet<_> = policies
+        .filter(|closing| !closing.pods().is_empty())
+        .filter_map(|closing| closing.policy.metadata.namespace.as_deref())
+        .collect();
+    names.retain(|name| namespace.is_none_or(|wanted| wanted == *name));
+    let warnings = names
+        .into_iter()
+        .filter_map(|name| missed_workloads(session, name, &[], session.cluster_objects().ok()??));
+    warnings.map(|warning| warning.text(output::place())).collect()
+}
+
 fn missing_nodes(state: &LearnedState) -> usize {
     state.nodes.values().filter(|word| *word != "Connected").count()
 }
@@ -155,6 +173,7 @@ fn text(session: &Session, state: &LearnedState, funnel: &Funnel) -> String {
     let mut lines =
         Vec::from_iter(unexpected_denials(session, None).map(|text| format!("DEGRADED    {text}")));
     lines.extend(suspensions(session, None).map(|text| format!("SUSPENDED   {text}")));
+    lines.extend(open_pods(session, None).iter().map(|text| format!("OPEN        {text}")));
     lines.push(objects(session));
     let recorded = state.recorded();
     match (recorded.window(), &state.first, &state.last) {

@@ -23,7 +23,7 @@ use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, OrTemplate, escaped, pluralize, print, report, report_advice};
-use crate::wiring::denial_reports::DenialReports;
+use crate::wiring::direct_flows::listed_drops;
 use crate::wiring::drops;
 use crate::wiring::endpoint_filter::EndpointFilter;
 use crate::wiring::recording::{ReadRecording, Recording};
@@ -112,6 +112,8 @@ struct Found<'a> {
     connections: usize,
     /// Those to which no policy applied, if there is no violation.
     without_policy: usize,
+    /// The time that the flows cover, as the end of a sentence.
+    period: String,
 }
 
 /// Runs the command.
@@ -129,7 +131,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let last = violation.last_seen.0.as_nanosecond();
         since.is_none_or(|since| last >= i128::from(since.0))
     };
-    DenialReports::check(global);
     let source = args.direct_source(global)?;
     let is_watched = |drop: &Violation| {
         endpoints.matches_violation(drop, None) && is_recent(drop) && args.selects_denial(drop, &[])
@@ -152,10 +153,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         None => Session::open(global)?,
     };
     let search = args.selection.search([&*session.listing().objects], &scope)?;
-    let Found { mut entries, mut denials, without_policy, connections } =
+    let Found { mut entries, mut denials, without_policy, connections, mut period } =
         args.entries(global, &session, &search.objects)?;
     if let Some(source) = &source {
-        denials = args.recent_drops(source)?;
+        (denials, period) = args.recent_drops(source)?;
     }
     let has_violations = !entries.is_empty() || !denials.is_empty();
     entries.retain(|entry| endpoints.matches(entry) && is_recent(&entry.violation));
@@ -164,6 +165,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             && is_recent(denial)
             && args.selects_denial(denial, &search.objects)
     });
+    if let Some(source) = &source {
+        listed_drops::add(source.cluster(), &denials);
+    }
     // The other formats and the exit code are about the violation of each policy.
     let kept_blocked = if args.is_for_people() && !args.exit_code && !args.recording.is_given() {
         KeptBlocked::of(session.objects().iter().map(|stored| &stored.object))
@@ -175,13 +179,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     print(&args.text(global, &entries, &denials)?)?;
     args.report_hints(&entries);
     args.report_drop_hint(&denials);
-    if args.recording.is_given() && !entries.is_empty() {
-        report(&format!("listed: {}", total(&entries)));
-    }
-    if args.output == Format::Name && !denials.is_empty() {
-        let denials = pluralize(denials.len(), "denial");
-        report(&format!("not listed: {denials} by policies of others, which have no violation"));
-    }
+    args.report_totals(&entries, &denials);
     let is_unchecked = without_policy > 0 && without_policy == connections;
     if is_unchecked {
         report(
@@ -197,11 +195,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     } else if entries.is_empty() && denials.is_empty() && search.missing.is_empty() {
         selection::report_empty_namespace(global, session.listing().objects.iter());
         report_advice(if has_violations {
-            "no violations found that match the filters".into()
+            format!("no violations found that match the filters{period}").into()
         } else if source.is_some() {
-            "no drops found in the recent flows; --watch waits for new ones".into()
+            format!("no drops found in the recent flows{period}; --watch waits for new ones").into()
         } else {
-            args.no_violations_message(global, &search.objects)
+            args.no_violations_message(global, &search.objects, &period)
         });
     }
     let has_rows = args.is_for_people() && (hidden > 0 || !entries.is_empty());
@@ -239,6 +237,19 @@ impl Args {
         if has_policies { global.with_store() } else { Ok(global.clone()) }
     }
 
+    /// Counts the violations of a recording, and the denials that the format leaves out.
+    fn report_totals(&self, entries: &[ListedViolation<'_>], denials: &[Violation]) {
+        if self.recording.is_given() && !entries.is_empty() {
+            report(&format!("listed: {}", total(entries)));
+        }
+        if self.output == Format::Name && !denials.is_empty() {
+            let denials = pluralize(denials.len(), "denial");
+            report(&format!(
+                "not listed: {denials} by policies of others, which have no violation"
+            ));
+        }
+    }
+
     /// Says what to do about the violations of our policies.
     fn report_hints(&self, entries: &[ListedViolation<'_>]) {
         let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
@@ -271,6 +282,13 @@ impl Args {
     fn report_drop_hint(&self, drops: &[Violation]) {
         if !self.is_for_people() {
             return;
+        }
+        let (unexplained, drops): (Vec<_>, Vec<_>) =
+            drops.iter().partition(|drop| drop.is_unexplained());
+        if !unexplained.is_empty() {
+            report(
+                "note: no-known-policy may be the node's firewall, a Service without endpoints, a pod that the network plugin did not know yet, or a policy that was mended since",
+            );
         }
         let is_unnamed = drops.iter().any(|drop| drop.decided_by.is_none());
         if is_unnamed && self.recording.is_given() {
@@ -331,6 +349,8 @@ impl Args {
             || outcome.funnel.errors + outcome.funnel.lost > 0
         {
             recording_report::report_funnel(&outcome.funnel, &summary);
+        } else {
+            drops::warn_of_unknown_verdicts(&outcome);
         }
         recording_report::warn_missing_owners(&index);
         recording_report::warn_unknown_workloads(&outcome, &index);
@@ -339,15 +359,26 @@ impl Args {
         let is_clean = entries.is_empty() && !policies.is_empty();
         let without_policy =
             if is_clean { violation_list::count_without_policy(&policies, &outcome) } else { 0 };
-        Ok(Found { entries, denials, without_policy, connections: outcome.edges.len() })
+        Ok(Found {
+            entries,
+            denials,
+            without_policy,
+            connections: outcome.edges.len(),
+            period: drops::period(&outcome),
+        })
     }
 
     /// The message if nothing is listed, with the next command if one helps.
-    fn no_violations_message(&self, global: &GlobalArgs, objects: &[&Stored]) -> Advice {
+    fn no_violations_message(
+        &self,
+        global: &GlobalArgs,
+        objects: &[&Stored],
+        period: &str,
+    ) -> Advice {
         let has_policies = objects.iter().any(|stored| stored.object.as_policy().is_some());
         match (has_policies, self.recording.is_given()) {
             (false, true) if global.cluster.is_none() && global.folder().is_none() => {
-                "no drops found in this recording".into()
+                format!("no drops found in this recording{period}").into()
             }
             (true, true) => "no violations found in this recording".into(),
             (true, false) if global.cluster.is_some() => "no violations found".into(),

@@ -33,7 +33,7 @@ pub(crate) fn set_place(place: Place) {
 
 /// Where suggested commands have to work.
 pub(crate) fn place() -> &'static Place {
-    static UNKNOWN: Place = Place { namespaces: None, store: Vec::new() };
+    static UNKNOWN: Place = Place { namespaces: None, store: Vec::new(), manifests: None };
     PLACE.get().unwrap_or(&UNKNOWN)
 }
 

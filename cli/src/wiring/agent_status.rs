@@ -68,7 +68,7 @@ pub(crate) struct Outcomes {
 }
 
 /// Whether the node agents enforce the policies.
-pub(super) fn nodes_enforce(status: &v1::StatusResponse) -> bool {
+fn nodes_enforce(status: &v1::StatusResponse) -> bool {
     status.enforcer == Plugin::NODE_AGENT.title
 }
 

@@ -38,7 +38,7 @@ pub(super) fn into_index(objects: ClusterObjects, reporter: &Reporter) -> Index 
     objects.index
 }
 
-pub(super) fn report_escaped(line: &str) {
+pub(crate) fn report_escaped(line: &str) {
     report(&escaped(line));
 }
 

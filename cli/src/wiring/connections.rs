@@ -6,10 +6,11 @@ use std::path::PathBuf;
 use ipnet::IpNet;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_proposals::text::{Command, Subcommand};
-use netenf_workflow::{Connection, ConnectionRef};
+use netenf_workflow::{Connection, ConnectionRef, Opening};
 use serde::Serialize;
 
 use super::StateArgs;
+use super::cluster_state::report_escaped;
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
@@ -23,12 +24,18 @@ const MAX_SHOWN: usize = 50;
 /// The reason that is stored if the user gives none.
 const UNWANTED: &str = "unwanted";
 
-/// The flag by which `allow` and `ack` find the connections that only manifests declare.
+/// The flags by which `allow` and `ack` find the connections that only manifests declare.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub(crate) struct ObjectFiles {
     /// File or folder with the cluster's objects, for the ID of a connection (repeatable)
     #[arg(long, value_name = "PLACE", help_heading = "Objects")]
-    cluster_state: Vec<PathBuf>,
+    pub(crate) cluster_state: Vec<PathBuf>,
+    /// Manifests of the next release, for its connections; - is standard input (repeatable)
+    #[arg(short, long, value_name = "PLACE", help_heading = "Objects")]
+    filename: Vec<PathBuf>,
+    /// Whether kustomizations and charts among the objects are rendered.
+    #[arg(skip)]
+    pub(crate) renders: bool,
 }
 
 /// The undecided connections of a namespace.
@@ -37,6 +44,7 @@ pub(crate) struct Undecided<'a> {
     pub(crate) namespace: &'a str,
     /// Where the objects were read.
     pub(crate) state: &'a StateArgs,
+    pub(crate) is_release: bool,
 }
 
 /// A connection in JSON.
@@ -64,15 +72,40 @@ impl ObjectFiles {
         global: &GlobalArgs,
     ) -> Result<Option<RecordedTraffic>, CommandError> {
         if self.cluster_state.is_empty()
+            && self.filename.is_empty()
             && connections.iter().all(|connection| connection.id_of_entry().is_some())
         {
             return Ok(None);
         }
-        session.expected_traffic(&self.state(), global).map(Some)
+        self.traffic(session, global).map(Some)
+    }
+
+    /// The recorded and the declared connections, with the objects.
+    pub(crate) fn traffic(
+        &self,
+        session: &Session,
+        global: &GlobalArgs,
+    ) -> Result<RecordedTraffic, CommandError> {
+        let mut state = self.state();
+        if !self.filename.is_empty() {
+            let missing = || {
+                CommandError::usage("--filename needs the namespace of the release")
+                    .with_hint("add -n")
+            };
+            state.read_manifests(
+                &self.filename,
+                global.selected_namespace().ok_or_else(missing)?,
+                report_escaped,
+            )?;
+        }
+        session.expected_traffic(&state, global)
     }
 
     pub(crate) fn state(&self) -> StateArgs {
-        StateArgs { cluster_state: self.cluster_state.clone(), ..StateArgs::default() }
+        let mut state =
+            StateArgs { cluster_state: self.cluster_state.clone(), ..StateArgs::default() };
+        state.rendered.repository.render = self.renders;
+        state
     }
 }
 
@@ -86,8 +119,19 @@ impl Undecided<'_> {
         let verb = if is_past { "were" } else { "would be" };
         let mut lines =
             vec![format!("Connections that {verb} blocked, and that nobody has decided:")];
-        for connection in self.connections.iter().take(MAX_SHOWN) {
+        // One command answers the rows of a release, so all of them are shown.
+        let limit = if self.is_release { usize::MAX } else { MAX_SHOWN };
+        for connection in self.connections.iter().take(limit) {
             lines.push(format!("  {}  {connection}: {}", connection.id(), connection.evidence()));
+            if self.is_simple(connection) {
+                if connection.opening() != Opening::Narrowest {
+                    lines.push(format!(
+                        "    the command below allows {}",
+                        connection.opening().scope()
+                    ));
+                }
+                continue;
+            }
             let next = match self.allow_command(connection) {
                 Some(command) => format!("allow {}: {command}", connection.opening().scope()),
                 None => format!(
@@ -98,10 +142,25 @@ impl Undecided<'_> {
             };
             lines.push(format!("    {next}"));
         }
-        if let more @ 1.. = self.connections.len().saturating_sub(MAX_SHOWN) {
+        if let more @ 1.. = self.connections.len().saturating_sub(limit) {
             lines.push(format!("  and {more} more"));
         }
+        let simple: Vec<_> = self
+            .connections
+            .iter()
+            .filter(|connection| self.is_simple(connection))
+            .map(Connection::id)
+            .collect();
+        if !simple.is_empty() {
+            let which =
+                if simple.len() == self.connections.len() { "all of them" } else { "the others" };
+            lines
+                .push(format!("  to allow {which}: {}", self.line(Subcommand::Allow.with(simple))));
+        }
         lines.push(format!("  to keep one blocked: {}", self.ack_command("ID")));
+        if self.state.manifests.as_ref().is_some_and(|manifests| manifests.file_flags().is_none()) {
+            lines.push("  pipe the same manifests into these commands".to_owned());
+        }
         print(&lines.iter().map(|line| escaped_line(line) + "\n").collect::<String>())
     }
 
@@ -119,6 +178,11 @@ impl Undecided<'_> {
         all.collect()
     }
 
+    /// Whether it is a row of a release that needs no choice.
+    fn is_simple(&self, connection: &Connection) -> bool {
+        self.is_release && connection.opening().flags() == Some(&[])
+    }
+
     fn allow_command(&self, connection: &Connection) -> Option<String> {
         let flags = connection.opening().flags()?;
         Some(self.line(Subcommand::Allow.with([connection.id()]).with(flags)))
@@ -131,6 +195,11 @@ impl Undecided<'_> {
     fn line(&self, command: Command) -> String {
         let files = self.state.cluster_state.iter();
         let flags = files.flat_map(|file| ["--cluster-state".into(), file.to_string_lossy()]);
+        let command = match self.state.manifests.as_ref().map(|manifests| manifests.file_flags()) {
+            Some(Some(files)) => command.with(files),
+            Some(None) => command.with(["-f", "-"]),
+            None => command,
+        };
         command.with(flags).in_namespace(self.namespace).line(output::place())
     }
 }

@@ -1,64 +1,61 @@
-//! Whether the cluster's source of flows reports the connections that protect mode blocks.
+//! What the agent knows about blocking: whether it sees it, and whether it happens at all.
 
+use netenf_api::FlowSourceStatus;
+use netenf_api::flow_source::{DROPS_VISIBLE, NOT_ENFORCED, ON_NO_NODE};
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
-use netenf_workflow::Level;
+use netenf_workflow::{Level, UserMessage};
 
-use super::agent_status::nodes_enforce;
-use super::live_flows;
 use crate::args::GlobalArgs;
 
-/// Whether blocked connections are reported.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum DenialReports {
-    /// Nothing speaks against it.
-    Expected,
-    /// The flows come from node agents, and another program enforces the policies.
-    Never,
-    /// The flows come from node agents, and it is not known who enforces the policies.
-    Unknown,
-}
+/// The status of the cluster's source of flows. It is empty for a folder.
+pub(crate) struct DenialReports(FlowSourceStatus);
 
 impl DenialReports {
-    /// Asks the cluster, and warns if reports may be missing. No violations would otherwise look like
-    /// no harm.
-    pub(crate) fn check(global: &GlobalArgs) -> Self {
-        let source = global.cluster.as_ref().and_then(|cluster| cluster.flow_source(None));
-        // A user who may not forward a port cannot ask the agent.
-        let ask_agent = || Some(nodes_enforce(&live_flows::agent(global).ok()?.status().ok()?));
-        let reports = Self::of(source.as_ref().map(|source| &*source.provider), ask_agent);
-        if let Some(text) = reports.warning() {
-            global.reporter.send([Level::Warning.message(text).with_hint(advice![
-                "test your application; to open a connection, run ",
-                Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"])
-            ])]);
-        }
-        reports
+    pub(crate) fn read(global: &GlobalArgs) -> Self {
+        Self(
+            global
+                .cluster
+                .as_ref()
+                .and_then(|cluster| cluster.flow_source(None))
+                .unwrap_or_default(),
+        )
     }
 
-    fn of(provider: Option<&str>, nodes_enforce: impl FnOnce() -> Option<bool>) -> Self {
-        if provider != Some("node") {
-            return Self::Expected;
-        }
-        match nodes_enforce() {
-            Some(true) => Self::Expected,
-            Some(false) => Self::Never,
-            None => Self::Unknown,
-        }
+    /// Whether no blocked connection can be reported.
+    pub(crate) fn are_missing(&self) -> bool {
+        self.0.condition(DROPS_VISIBLE).is_some_and(|visible| visible.reason == ON_NO_NODE)
     }
 
-    fn warning(self) -> Option<&'static str> {
-        match self {
-            Self::Expected => None,
-            Self::Never => Some(
-                "on this cluster, node agents report violations in monitor mode, but do not see what protect mode blocks",
-            ),
-            Self::Unknown => Some(
-                "node agents do not see what protect mode blocks, unless they enforce the policies",
-            ),
-        }
+    /// Names a connection that succeeded, although a policy denies it.
+    pub(crate) fn unenforced(&self) -> Option<String> {
+        Some(format!(
+            "the cluster does not enforce its policies: {}",
+            self.0.condition(NOT_ENFORCED)?.message
+        ))
+    }
+
+    /// The reasons why a trial without violations may prove nothing.
+    pub(crate) fn warnings(&self) -> impl Iterator<Item = UserMessage> + use<> {
+        let unseen = match self.0.condition(DROPS_VISIBLE) {
+            Some(visible) => (visible.status == "False").then(|| visible.message.clone()),
+            None => (self.0.provider == "node").then(|| {
+                "the agent is too old to say whether it sees blocked connections".to_owned()
+            }),
+        };
+        let unseen = unseen.map(|text| {
+            let allow = Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"]);
+            Level::Warning
+                .message(text)
+                .with_hint(advice!["test your application; to open a connection, run ", allow])
+        });
+        let unenforced = self.unenforced().map(|text| {
+            let install = Subcommand::Install.with(["--enforce"]);
+            Level::Warning.message(text).with_hint(advice![
+                "turn on policies in the network plugin; if it has none, run ",
+                install
+            ])
+        });
+        unseen.into_iter().chain(unenforced)
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -114,6 +114,11 @@ enum UnknownClients {
 // === impl DeriveArgs ===
 
 impl DeriveArgs {
+    /// Renders charts for `cluster`, and with the APIs that the files in `state` show.
+    pub(crate) fn render_for(&self, cluster: Option<&Connection>, state: &[std::path::PathBuf]) {
+        self.source.rendered.repository.render_for(cluster, state);
+    }
+
     /// Renders the chart once more; nothing if there is none.
     pub(crate) fn render_chart(&self, namespace: &str) -> Result<Documents, CommandError> {
         Ok(self.source.render_chart(namespace, report_escaped)?)

@@ -1,20 +1,24 @@
 //! The flows of a cluster in which no agent runs: read from Hubble Relay or Goldmane through a
 //! port-forward. Nothing in the cluster is changed.
 
+use std::collections::BTreeMap;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use netenf_client::{ClientError, Connection};
+use netenf_flows::Record;
 use netenf_learn::proposal::LearningResult;
 use netenf_objects::Index;
 
+use super::drops;
 use super::interrupt::Interrupt;
 use super::recording::Recording;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
-use crate::output::report;
+use crate::output::{escaped, report};
 
 mod learner;
+pub(crate) mod listed_drops;
 mod source;
 mod stream;
 
@@ -28,6 +32,8 @@ pub(crate) struct Recent {
     pub(crate) learned: LearningResult,
     /// The cluster's objects.
     pub(crate) index: Arc<Index>,
+    /// The time that the flows cover, as the end of a sentence.
+    pub(crate) period: String,
 }
 
 /// Whether it is known that no agent runs in the cluster of `global`. False for a folder.
@@ -49,7 +55,14 @@ pub(crate) fn recent_until(
     interrupt: &Interrupt,
 ) -> Result<Recent, CommandError> {
     let mut learner = DirectLearner::load(source, recording)?;
+    let mut starts = BTreeMap::new();
     source.read_with_progress(Extent::Recent, interrupt, |event| {
+        if let Event::Record(Record::Flow(flow)) = &event
+            && let Some((node, time)) = flow.node.clone().zip(flow.time)
+        {
+            let start = starts.entry(node).or_insert(time);
+            *start = time.min(*start);
+        }
         learner.add(&event);
         Ok(ControlFlow::Continue(()))
     })?;
@@ -57,7 +70,15 @@ pub(crate) fn recent_until(
     learner.close_connections();
     let learned = learner.result();
     warn_of_losses(learned.funnel.lost);
-    Ok(Recent { learned, index: Arc::clone(learner.cluster()) })
+    drops::warn_of_unknown_verdicts(&learned);
+    let mut period = drops::period(&learned);
+    // Each node keeps the same number of flows, so a busy one forgets sooner.
+    if let Some((node, start)) =
+        starts.iter().max_by_key(|(_, start)| **start).filter(|_| starts.len() > 1)
+    {
+        period = format!("{period} (on node {} from {})", escaped(node), drops::time_text(*start));
+    }
+    Ok(Recent { learned, period, index: Arc::clone(learner.cluster()) })
 }
 
 /// Warns if the source lost flows, for a command that does not print the counts.

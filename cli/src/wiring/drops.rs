@@ -7,6 +7,8 @@
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::violation_list::denials_by_others;
 use netenf_api::Violation;
+use netenf_learn::Timestamp;
+use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::LearningResult;
 use netenf_objects::Index;
 use netenf_workflow::{ConnectionGroup, Level, StoreView as _, find_denied_connection};
@@ -16,7 +18,7 @@ use super::live_flows;
 use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
-use crate::output::pluralize;
+use crate::output::{format_time, pluralize, report};
 
 /// The drops in `learned` that are no violations of `ours`, which may be empty; the latest first.
 /// Prints nothing.
@@ -70,4 +72,26 @@ pub(crate) fn with_id<'a>(
     id: &str,
 ) -> Result<Option<ConnectionGroup<&'a Violation>>, CommandError> {
     Ok(find_denied_connection(drops, id)?)
+}
+
+/// The time that the flows cover, as the end of a sentence; empty if they have none.
+pub(crate) fn period(learned: &LearningResult) -> String {
+    learned
+        .window
+        .map(|(first, last)| format!(", from {} to {}", time_text(first), time_text(last)))
+        .unwrap_or_default()
+}
+
+/// The time of a flow, in UTC.
+pub(super) fn time_text(time: Timestamp) -> String {
+    format_time(jiff::Timestamp::from_nanosecond(time.0.into()).unwrap_or_default())
+}
+
+/// Warns of flows that may be drops, for a command that does not print the counts. Returns whether it did.
+pub(crate) fn warn_of_unknown_verdicts(learned: &LearningResult) -> bool {
+    let Some(count) = learned.funnel.skipped.get(SkipReason::UnknownVerdict.name()) else {
+        return false;
+    };
+    report(&format!("warning: flows with an unknown verdict, which may be drops: {count}"));
+    true
 }

@@ -73,13 +73,30 @@ pub(crate) fn relay_instructions(cluster: &Connection) -> Option<String> {
 // === impl FlowServer ===
 
 impl FlowServer {
-    /// The first server that the cluster has, in `namespace` or else at the usual places. Fails if
-    /// none is found and a place could not be checked.
+    /// The first server that the cluster has: in `namespace`, or else at the usual places, or else
+    /// anywhere. Fails if none is found and a place could not be checked.
     pub(crate) fn find(
         cluster: &Connection,
         namespace: Option<&str>,
     ) -> Result<Option<Self>, ClientError> {
-        let relay = Self::find_relay(cluster, namespace);
+        let found = Self::find_in(cluster, namespace);
+        if namespace.is_some() || matches!(found, Ok(Some(_))) {
+            return found;
+        }
+        let other = [RELAY, GOLDMANE].into_iter().find_map(|name| only_namespace(cluster, name));
+        other.map_or(found, |namespace| Self::find_in(cluster, Some(&namespace)))
+    }
+
+    /// Like [`Self::find`], for Hubble Relay alone.
+    pub(crate) fn find_relay(cluster: &Connection) -> Option<Self> {
+        let usual = Self::find_relay_in(cluster, None).ok().flatten();
+        usual.or_else(|| {
+            Self::find_relay_in(cluster, Some(&only_namespace(cluster, RELAY)?)).ok()?
+        })
+    }
+
+    fn find_in(cluster: &Connection, namespace: Option<&str>) -> Result<Option<Self>, ClientError> {
+        let relay = Self::find_relay_in(cluster, namespace);
         if matches!(relay, Ok(Some(_))) {
             return relay;
         }
@@ -92,8 +109,7 @@ impl FlowServer {
         }
     }
 
-    /// Like [`Self::find`], for Hubble Relay alone.
-    pub(crate) fn find_relay(
+    fn find_relay_in(
         cluster: &Connection,
         namespace: Option<&str>,
     ) -> Result<Option<Self>, ClientError> {
@@ -158,6 +174,12 @@ impl FlowServer {
             ServerKind::Goldmane => Some("goldmane-key-pair"),
         }
     }
+}
+
+/// The namespace of a Service, unless several have one of this name.
+fn only_namespace(cluster: &Connection, service: &str) -> Option<String> {
+    let mut all = cluster.namespaces_with_service(service).ok()?;
+    all.pop().filter(|_| all.is_empty())
 }
 
 fn platforms() -> Platforms {

@@ -200,6 +200,8 @@ impl LearnedState {
             unread: Vec::new(),
             active: self.active.clone(),
             source: None,
+            discovering: std::collections::BTreeSet::new(),
+            release: None,
         }
     }
 

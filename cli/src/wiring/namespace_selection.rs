@@ -10,7 +10,7 @@ use crate::args::GlobalArgs;
 use crate::error::CommandError;
 
 /// The flag that selects namespaces.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 pub(crate) struct NamespaceSelection {
     /// Select all objects in the namespaces with these labels, such as team=shop
     #[arg(long, value_name = "SELECTOR", conflicts_with = "names", value_parser = label_selector::parse)]

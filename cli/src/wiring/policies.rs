@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_analysis::expected_pods::ExpectedPods;
+use netenf_analysis::query::expectation::Checker;
 use netenf_analysis::query::ignored::{IgnoredPolicy, find_ignored};
 use netenf_analysis::query::{
     PolicyScope, QueryContext, RecordedSelectors, applicable_policies, in_scope, trust_domain,
@@ -216,7 +217,8 @@ impl PolicyInput {
         objects.load(self.request(global))?;
         roll_out(&mut objects.index, known.workloads);
         objects.notes.iter().for_each(|note| report_note(note));
-        stand_ins::add(&mut objects, namespace, &self.ends);
+        let unrendered = objects.unrendered_namespaces();
+        stand_ins::add(&mut objects.index, &objects.policies, &unrendered, namespace, &self.ends);
         let (state, files) = objects.policies.split_at(objects.policies_of_state);
         report_replaced(state, files);
         if !objects.index.top_workloads().any(|workload| &*workload.namespace == "default") {
@@ -238,6 +240,10 @@ impl Sources {
         ours.extend(other_istio_policies(policies, &ours));
         let mut ignored = find_ignored(policies, &ours, &mut diagnostics);
         ignored.extend(index.partly_evaluated_policies().iter().map(IgnoredPolicy::in_part));
+        ignored.extend(index.uncertain_releases().map(|release| IgnoredPolicy {
+            object: release.object.to_string(),
+            is_unreadable: false,
+        }));
         diagnostics.extend(applicable.diagnostics);
         diagnostics.extend(index.conflicts(&ours));
         let edges = OnceCell::new();
@@ -435,6 +441,15 @@ impl LoadedPolicies {
     /// The connections that these policies allow.
     pub(crate) fn reachability(&self) -> Reachability {
         Reachability::new(&self.policies).with_node_policies(&self.index)
+    }
+
+    /// What answers queries and expectations with the result of [`Self::reachability`].
+    pub(crate) fn checker<'a>(
+        &'a self,
+        global: &'a GlobalArgs,
+        reach: &'a Reachability,
+    ) -> Checker<'a> {
+        Checker::new(self.query_context(global), reach, &self.policies)
     }
 
     /// The policies, for pods that do not run yet.

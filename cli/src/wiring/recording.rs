@@ -137,7 +137,11 @@ impl Recording {
             state.add(&learned, &recorded);
             state.extend_active(times.into_activity(&learned.edges, &index));
             denied_ends.extend(
-                learned.denials.into_iter().flat_map(|denial| [denial.source, denial.destination]),
+                learned
+                    .denials
+                    .into_iter()
+                    .chain(learned.audited)
+                    .flat_map(|denial| [denial.source, denial.destination]),
             );
         }
         let index =

@@ -27,6 +27,7 @@ use crate::output::{Reporter, pluralize};
 mod agent_answer;
 mod folder_changes;
 mod learn;
+mod manifests;
 mod plan;
 mod recent_use;
 mod tables;
@@ -42,6 +43,8 @@ pub(crate) struct Session {
     listing: Listing,
     /// The objects that [`Contents::Visited`] left out of the listing.
     unloaded: UnloadedObjects,
+    /// What is changed instead of the store.
+    manifests: Option<manifests::Manifests>,
     has_all_namespaces: bool,
     /// The selected namespace, whose table is read.
     namespace: Option<String>,
@@ -135,13 +138,17 @@ impl Session {
         command: &str,
         dry_run: Option<DryRun>,
     ) -> Result<Self, CommandError> {
-        let Some(cluster) = &global.cluster else {
+        let skew = global.cluster.as_ref().and_then(netenf_client::Connection::version_warning);
+        global.reporter.send(skew.map(|text| Level::Warning.message(text)));
+        if let Some(path) = &global.manifests {
+            return Self::open_manifests(global, path, dry_run);
+        }
+        if global.cluster.is_none() {
             let folder = global.required_folder()?;
             let store = open_folder(folder, command, MissingFolder::Refuse, dry_run)?;
             let session = Self::list(OpenStore::Folder(store), Scope::All, global)?;
             return session.for_change(dry_run);
-        };
-        global.reporter.send(cluster.version_warning().map(|text| Level::Warning.message(text)));
+        }
         Ok(Self { dry_run, ..Self::open(global)? })
     }
 
@@ -239,6 +246,9 @@ impl Session {
     }
 
     fn apply(&self, batch: &Batch) -> Result<(), CommandError> {
+        if let Some(manifests) = &self.manifests {
+            return manifests.write(self, &batch.changes);
+        }
         match (&self.store, self.dry_run) {
             (Some(store), None) => {
                 let applied = store.as_store().apply(batch)?;

@@ -5,7 +5,9 @@ use rstest::rstest;
 use crate::environment::{Environment, Run};
 
 mod corpora;
+mod drops;
 mod layouts;
+mod placement;
 mod repositories;
 
 const WEB_TO_API: &str = "--from shop/deploy/web --to shop/deploy/api:8080";
@@ -224,7 +226,9 @@ fn nothing_else_is_opened(#[case] kind: &str, #[case] spec: &str) {
     );
     let text = environment.read("own.yaml");
     assert!(
-        text.lines().filter_map(|line| line.strip_prefix("kind: ")).all(|own| own == kind),
+        text.lines()
+            .filter_map(|line| line.strip_prefix("kind: "))
+            .all(|own| own == kind || own == kind.replace("Clusterwide", "")),
         "{text}"
     );
 }
@@ -295,7 +299,7 @@ fn a_service_gets_its_target_port_and_dns() {
 #[case::without_dns("  - toEntities: [host]", "matchPattern: \"*\"")]
 #[case::limited_lookups(
     "  - toEndpoints: [{matchLabels: {k8s-app: kube-dns, io.kubernetes.pod.namespace: kube-system}}]\n    toPorts: [{ports: [{port: '53'}], rules: {dns: [{matchName: example.org}]}}]",
-    "dns:\n+        - matchName: api.example.com"
+    "{matchName: example.org}, {matchName: api.example.com}"
 )]
 fn a_domain_name_gets_what_the_dns_proxy_needs(#[case] rules: &str, #[case] expected: &str) {
     let environment = shop();
@@ -361,6 +365,7 @@ fn the_printed_rule_for_calico_and_istio_works(#[case] kind: &str, #[case] spec:
     environment.write("own.yaml", policy(kind, spec));
     let run = refuse(&environment, WEB_TO_API, "own.yaml");
     assert!(run.stdout.contains("own in own.yaml"), "{run}");
+    assert!(run.stdout.contains("# once it is added, this "), "{run}");
     let rule: Vec<_> = run.stdout.lines().skip(2).map(|line| format!("  {line}")).collect();
     environment.write("own.yaml", policy(kind, &format!("{spec}\n{}", rule.join("\n"))));
     assert!(is_allowed(&environment, WEB_TO_API, "own.yaml"), "{run}");
@@ -380,6 +385,9 @@ fn the_printed_rule_for_a_client_that_bypasses_its_proxy_has_no_principal() {
     environment
         .write("own.yaml", policy("AuthorizationPolicy", "  selector: {matchLabels: {app: api}}"));
     let run = refuse(&environment, WEB_TO_API, "own.yaml");
+    assert!(run.stdout.is_empty() && run.stderr.contains("--any"), "{run}");
+    let run = refuse(&environment, &format!("{WEB_TO_API} --any"), "own.yaml");
+    assert!(run.stdout.contains("# + shop/deployment/stranger ->"), "{run}");
     assert!(run.stdout.contains("8080") && !run.stdout.contains("principals"), "{run}");
 }
 
@@ -401,7 +409,7 @@ fn the_end_of_another_owner_is_printed_as_a_policy_that_works() {
         "{run}"
     );
     let printed = run.stdout.split_once("\n---\n").unwrap().1;
-    environment.write("deploy/theirs.yaml", printed.replace("this allows nothing else\n", ""));
+    environment.write("deploy/theirs.yaml", printed);
     assert!(is_allowed(&environment, connection, "deploy"), "{run}");
 }
 
@@ -454,7 +462,7 @@ fn a_workload_with_equal_pods_is_named(
 }
 
 #[test]
-fn a_policy_for_a_tier_is_shared_with_its_future_workloads() {
+fn a_policy_that_selects_one_workload_is_its_own() {
     let environment = shop();
     environment.write(
         "state.yaml",
@@ -463,7 +471,7 @@ fn a_policy_for_a_tier_is_shared_with_its_future_workloads() {
     environment
         .write("own.yaml", policy("NetworkPolicy", "  podSelector: {matchLabels: {tier: back}}"));
     let run = mend(&environment, "--from shop/deploy/web --to shop/deploy/db:5432", "own.yaml");
-    assert!(run.stdout.contains("+  name: db-ingress"), "{run}");
+    assert!(!run.stdout.contains("+kind"), "{run}");
 }
 
 #[test]

@@ -148,10 +148,12 @@ fn denial_but_for_prometheus(app: &str) -> String {
 )]
 fn counts_only_what_is_known_to_be_isolated(#[case] objects: &str, #[case] protected: u64) {
     let report = audit(&with_policy(objects), &format!("{AUDIT} -n shop"));
+    let counts = &report["namespaces"][0]["ingress"];
     assert_eq!(
-        report["namespaces"][0]["ingress"],
-        json!({"protected": protected, "monitored": 0, "open": 5 - protected})
+        json!([counts["protected"], counts["monitored"], counts["open"]]),
+        json!([protected, 0, 5 - protected])
     );
+    assert_eq!(counts["unknown"].is_number(), objects.contains("fromSomewhere"));
 }
 
 #[rstest]

@@ -152,7 +152,22 @@ fn custom_resources_keep_the_fields_and_values_of_a_release(
             serde_saphyr::from_str(&std::fs::read_to_string(folder.join(file)).unwrap()).unwrap()
         };
         let old = read(recorded(release).join("cluster/crds"));
-        let changes = missing_values(&old, &read(repository().join("crds")), &["description"]);
+        let mut new = read(repository().join("crds"));
+        restore_selector_rule(&mut new["spec"]["versions"][0]["schema"]["openAPIV3Schema"]);
+        let changes = missing_values(&old, &new, &["description"]);
         assert!(changes.is_empty(), "{}", changes.join("\n"));
     }
+}
+
+/// Moves the rule against empty selectors back to the spec, without its exception for a default-deny.
+/// So any other change of it is still found.
+fn restore_selector_rule(schema: &mut Value) {
+    let Some(mut rule) = schema["x-kubernetes-validations"].get(0).cloned() else { return };
+    let exception = " || self.metadata.name in ['new-workloads-egress', 'new-workloads-ingress']";
+    rule["rule"] =
+        rule["rule"].as_str().unwrap().replace(exception, "").replace("self.spec", "self").into();
+    schema["properties"]["spec"]["x-kubernetes-validations"]
+        .as_array_mut()
+        .unwrap()
+        .insert(1, rule);
 }

@@ -6,6 +6,8 @@ use serde_json::{Value, json};
 use crate::environment::{Environment, repository};
 use crate::recording::{Pod, denied_connection};
 
+mod node_agent;
+
 const WEB: Pod = ("web-7d9f8b6c5-abcde", "10.244.1.10", "web");
 const DB: Pod = ("db-0", "10.244.2.20", "db");
 

@@ -182,15 +182,11 @@ fn shows_that_only_some_pods_are_isolated() {
 }
 
 #[test]
-fn fails_if_all_pods_have_finished() {
+fn a_finished_job_is_its_template() {
     let environment = Environment::new();
     environment.write("partly.yaml", PARTIAL_ISOLATION);
-    insta::assert_snapshot!(environment.run("explain shop/job/run --cluster-state partly.yaml"), @"
-    exit 3
-    ----- stderr -----
-    error: all pods of shop/job/run have finished
-    hint: finished pods have no address, so no policy applies to them
-    ");
+    let text = environment.run_ok("explain shop/job/run --cluster-state partly.yaml");
+    assert!(text.starts_with("shop/job/run\ningress "), "{text}");
 }
 
 #[test]

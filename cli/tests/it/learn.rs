@@ -172,12 +172,12 @@ fn lists_the_changes_in_a_folder() {
     let files: Vec<String> = environment.files("policies").into_keys().collect();
     insta::assert_snapshot!(files.join("\n"), @"
     .netenf/.gitignore
-    .netenf/history/monitoring/statefulset-prometheus-egress/1.yaml
-    .netenf/history/shop/deployment-api-egress/1.yaml
-    .netenf/history/shop/deployment-api-ingress/1.yaml
-    .netenf/history/shop/deployment-web-egress/1.yaml
-    .netenf/history/shop/deployment-web-ingress/1.yaml
-    .netenf/history/shop/statefulset-db-ingress/1.yaml
+    .netenf/history/monitoring/statefulset-prometheus-egress/1.revision
+    .netenf/history/shop/deployment-api-egress/1.revision
+    .netenf/history/shop/deployment-api-ingress/1.revision
+    .netenf/history/shop/deployment-web-egress/1.revision
+    .netenf/history/shop/deployment-web-ingress/1.revision
+    .netenf/history/shop/statefulset-db-ingress/1.revision
     .netenf/learned.json
     .netenf/learned/monitoring.jsonl
     .netenf/learned/shop.jsonl

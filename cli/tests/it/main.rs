@@ -34,6 +34,7 @@ mod diff;
 mod documentation;
 mod draft;
 mod drops;
+mod ends;
 mod environment;
 mod examples;
 mod explain;

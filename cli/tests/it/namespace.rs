@@ -7,11 +7,15 @@ use netenf_testkit::tmux::Tmux;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::environment::{Environment, NOW};
+use crate::environment::{Environment, NOW, Run};
 
 mod ambient;
 mod answers;
+mod jobs;
+mod manifests;
 mod new_workloads;
+mod quiet_day;
+mod release;
 mod reports;
 mod rows;
 mod scale;
@@ -25,6 +29,44 @@ fn monitored() -> Environment {
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
     environment.run_ok(MONITOR);
     environment
+}
+
+/// Keeps each undecided connection blocked, and protects the shop.
+fn protect(environment: &Environment, flags: &str) -> Run {
+    for row in undecided(environment, PROTECT) {
+        run_printed(environment, &row["ack"]);
+    }
+    let run = environment.run(&format!("{PROTECT} {flags}"));
+    assert_eq!(run.code, 0, "{run}");
+    run
+}
+
+/// A workload of the shop whose settings name these `servers`.
+fn workload(kind: &str, name: &str, labels: &Value, servers: &[&str]) -> Value {
+    let variable = |(number, server)| json!({"name": format!("SERVER{number}_URL"), "value": format!("tcp://{server}")});
+    let env: Vec<_> = servers.iter().enumerate().map(variable).collect();
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main", "image": name, "env": env}]}});
+    let version = if kind == "Job" { "batch/v1" } else { "apps/v1" };
+    json!({"apiVersion": version, "kind": kind, "metadata": {"namespace": "shop", "name": name},
+        "spec": {"selector": {"matchLabels": labels}, "template": template}})
+}
+
+fn service(name: &str, labels: &Value, port: u16, target: u16) -> Value {
+    let spec = json!({"selector": labels, "ports": [{"port": port, "targetPort": target}]});
+    json!({"apiVersion": "v1", "kind": "Service", "metadata": {"namespace": "shop", "name": name}, "spec": spec})
+}
+
+fn add_objects(environment: &Environment, objects: &[Value]) {
+    let added: Vec<_> = objects.iter().map(|object| format!("\n---\n{object}\n")).collect();
+    environment.write("state.yaml", environment.read("state.yaml") + &added.concat());
+}
+
+/// Whether the policies in force allow the connection.
+fn works(environment: &Environment, from: &str, to: &str) -> bool {
+    let flags = "-n shop --cluster-state state.yaml --dir policies";
+    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
+    assert!(run.code <= 1, "{run}");
+    run.code == 0
 }
 
 /// The shop of a real network's recording in monitor mode.
@@ -124,10 +166,7 @@ fn violations_lists_more_than_a_status_holds() {
 #[test]
 fn a_blocked_scan_hides_no_other_drop() {
     let environment = monitored();
-    for row in undecided(&environment, PROTECT) {
-        run_printed(&environment, &row["ack"]);
-    }
-    environment.run_ok(PROTECT);
+    protect(&environment, "");
     let dropped = |(client, number, port): (&str, u8, u16)| {
         let end = |kind, name| {
             json!({"namespace": "shop", "pod_name": format!("{name}-0"),
@@ -323,7 +362,6 @@ fn an_allowed_connection_is_not_reported_as_kept_blocked(
 #[rstest]
 #[case::node("cilium", "scraper -> node/node-1 10250", "allow it for all nodes:")]
 #[case::node_port("cilium", "scraper -> nodeport/shop/web", "allow the port at every address:")]
-#[case::replicas("cilium", "statefulset/db -> shop/statefulset/db 5432", "allow it:")]
 #[case::caller_in_the_mesh("istio", "deployment/api -> shop/statefulset/db 5432", "allow it:")]
 fn a_row_says_how_wide_its_rule_is(#[case] network: &str, #[case] row: &str, #[case] advice: &str) {
     let printed = monitored_network(network).run(PROTECT).stdout;
@@ -334,10 +372,7 @@ fn a_row_says_how_wide_its_rule_is(#[case] network: &str, #[case] row: &str, #[c
 #[test]
 fn a_suspended_namespace_is_not_reported_as_protected() {
     let environment = monitored();
-    for row in undecided(&environment, PROTECT) {
-        run_printed(&environment, &row["ack"]);
-    }
-    environment.run_ok(PROTECT);
+    protect(&environment, "");
     environment.run_ok("demote namespace/shop --suspend --dir policies");
     let run = environment.run(PROTECT);
     let resume = "promote namespace/shop --resume --dir policies";

@@ -67,16 +67,14 @@ fn addresses_become_workloads_and_services(#[case] text: &str, #[case] expected:
     assert_eq!(learn(&flow(text)), [expected]);
 }
 
-#[rstest]
-#[case::active("2026-09-01T09:30:00Z", "new 8080 [direct]")]
-#[case::of_an_earlier_pod("2026-09-01T08:00:00Z", "External 8080")]
-fn an_idle_connection_belongs_to_the_pod_of_its_last_packet(
-    #[case] time: &str,
-    #[case] expected: &str,
-) {
+#[test]
+fn an_idle_connection_belongs_to_the_pod_of_its_last_packet() {
     let mut flow = flow("10.244.1.77 10.244.2.15 8080");
-    flow["idleSince"] = json!(time);
-    assert_eq!(learn(&flow), [expected]);
+    flow["idleSince"] = json!("2026-09-01T09:30:00Z");
+    assert_eq!(learn(&flow), ["new 8080 [direct]"]);
+    flow["idleSince"] = json!("2026-09-01T08:00:00Z");
+    let run = with_recording(&flow).run(&format!("{LEARN} -o json"));
+    assert_eq!(run.stdout.parse::<Value>().unwrap()["skipped"], json!({"DeletedPod": 1}), "{run}");
 }
 
 #[test]

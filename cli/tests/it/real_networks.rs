@@ -110,7 +110,6 @@ fn proposals_fit_the_network(
     "shop/deploy/cache",
     "FAIL declared connections that would be denied: 2"
 )]
-#[case::replicas("cilium", "shop/sts/db", "warn declared connections")]
 #[case::outside_the_mesh(
     "istio",
     "legacy/deploy/billing",

@@ -6,13 +6,19 @@ use std::net::IpAddr;
 use ipnet::IpNet;
 use netenf_api::PeerRef;
 use netenf_learn::{PeerType, Subjects, Workload};
-use netenf_policy::Endpoint;
+use netenf_policy::{Endpoint, ForeignEndpoint, Labels};
 
 use crate::error::{Hint, QueryError};
 
 mod observed;
 
 pub use observed::resolve_peer;
+
+/// The kind of pods that are named by their labels, as in `shop/pods/app=web,tier=front`.
+pub(crate) const LABELED_PODS: &str = "Pods";
+
+/// The name of Cilium's entity for its proxy.
+const INGRESS_ENTITY: &str = "ingress";
 
 /// A user's description of one or more endpoints.
 #[derive(Debug, Clone, PartialEq)]
@@ -47,17 +53,19 @@ pub enum EndpointPattern {
     ApiServer,
     /// `host`: any node.
     AnyNode,
+    /// `entity/ingress`: Cilium's proxy for Ingress and Gateway API.
+    IngressProxy,
 }
 
 impl EndpointPattern {
     /// Parses `text`; names without a namespace are in `namespace`, or in any if it is `None`.
     pub fn parse(text: &str, namespace: Option<&str>) -> Result<Self, QueryError> {
-        match text {
-            "world" | "external" => return Ok(Self::World),
-            "apiserver" | "kube-apiserver" => return Ok(Self::ApiServer),
-            "host" | "node" => return Ok(Self::AnyNode),
-            _ => {}
+        if let Some(pattern) =
+            Self::parse_entity(text).or_else(|| Self::parse_labels(text, namespace))
+        {
+            return Ok(pattern);
         }
+        let text = host_after("external/", text).unwrap_or(text);
         if let Ok(block) = text.parse::<IpNet>() {
             return Ok(Self::IpBlock(block));
         }
@@ -97,6 +105,30 @@ impl EndpointPattern {
         }
     }
 
+    /// Parses the ends that have one fixed name, by our words and by those of Cilium.
+    fn parse_entity(text: &str) -> Option<Self> {
+        match text {
+            "world" | "external" | "entity/world" => Some(Self::World),
+            "apiserver" | "kube-apiserver" | "entity/api-server" | "entity/kube-apiserver" => {
+                Some(Self::ApiServer)
+            }
+            "host" | "node" | "entity/host" | "entity/nodes" | "entity/own-node"
+            | "entity/remote-node" => Some(Self::AnyNode),
+            "ingress" | "entity/ingress" => Some(Self::IngressProxy),
+            _ => host_after("apiserver/", text).map(|_| Self::ApiServer),
+        }
+    }
+
+    /// Parses `[NAMESPACE/]pods/KEY=VALUE,...` and `[NAMESPACE/]pod{KEY=VALUE,...}`.
+    fn parse_labels(text: &str, namespace: Option<&str>) -> Option<Self> {
+        let (place, list) = match text.strip_suffix('}') {
+            Some(rest) => rest.split_once("pod{")?,
+            None => text.split_once("pods/").filter(|(_, list)| list.contains('='))?,
+        };
+        let namespace = if place.is_empty() { namespace? } else { place.strip_suffix('/')? };
+        Some(Self::from_workload(&labeled_pods(namespace, &parse_label_list(list)?)))
+    }
+
     /// The pattern that matches exactly `workload`.
     pub fn from_workload(workload: &Workload) -> Self {
         Self::Workload {
@@ -133,6 +165,10 @@ impl EndpointPattern {
             Self::World => PeerType::from(&peer.kind) == PeerType::External,
             Self::ApiServer => PeerType::from(&peer.kind) == PeerType::ApiServer,
             Self::AnyNode => PeerType::from(&peer.kind) == PeerType::Node,
+            Self::IngressProxy => {
+                PeerType::from(&peer.kind) == PeerType::Entity
+                    && peer.name.as_deref() == Some(INGRESS_ENTITY)
+            }
         }
     }
 }
@@ -158,6 +194,7 @@ impl fmt::Display for EndpointPattern {
             Self::World => formatter.write_str("world"),
             Self::ApiServer => formatter.write_str("apiserver"),
             Self::AnyNode => formatter.write_str("host"),
+            Self::IngressProxy => write!(formatter, "entity/{INGRESS_ENTITY}"),
         }
     }
 }
@@ -171,17 +208,42 @@ pub fn endpoint_name(endpoint: &Endpoint) -> String {
                 // The name of a Job that has not started says little beside other labels.
                 let own = pod.labels.filtered(|key| !key.ends_with("job-name"));
                 let shown = if own.is_empty() { &pod.labels } else { &own };
-                let labels: Vec<String> =
-                    shown.iter().map(|(key, value)| format!("{key}={value}")).collect();
-                format!("{}/pod{{{}}}", pod.namespace, labels.join(","))
+                format!("{}/pod{{{}}}", pod.namespace, label_list(shown))
             }
         },
         Endpoint::Node { name, .. } if name.is_empty() => "node".to_owned(),
+        Endpoint::Node { .. } if *endpoint == Endpoint::api_server() => {
+            EndpointPattern::ApiServer.to_string()
+        }
+        Endpoint::Foreign(ForeignEndpoint::IngressProxy) => {
+            EndpointPattern::IngressProxy.to_string()
+        }
         Endpoint::Node { name, .. } => format!("node/{name}"),
         Endpoint::Address(address) => address.to_string(),
         Endpoint::DomainName(name) => name.to_string(),
         Endpoint::Foreign(_) | Endpoint::Unknown => "unknown".to_owned(),
     }
+}
+
+/// The pods of a namespace that have these labels.
+pub(crate) fn labeled_pods(namespace: &str, labels: &Labels) -> Workload {
+    Workload::new(namespace, LABELED_PODS, label_list(labels))
+}
+
+/// `KEY=VALUE,...`.
+pub(crate) fn label_list(labels: &Labels) -> String {
+    labels.iter().map(|(key, value)| format!("{key}={value}")).collect::<Vec<_>>().join(",")
+}
+
+/// Parses a [`label_list`].
+pub(crate) fn parse_label_list(list: &str) -> Option<Labels> {
+    list.split_terminator(',').map(|label| label.trim().split_once('=')).collect()
+}
+
+/// The address, range or domain name after `prefix`, which may also be the name of a namespace.
+fn host_after<'a>(prefix: &str, text: &'a str) -> Option<&'a str> {
+    let rest = text.strip_prefix(prefix)?;
+    rest.split('/').next()?.contains(['.', ':']).then_some(rest)
 }
 
 /// All known addresses of the peer.

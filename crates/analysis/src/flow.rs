@@ -11,8 +11,8 @@ use netenf_api::ViolationReason;
 use netenf_learn::classify::{Class, SkipReason, classify};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint, Peer, Reason};
 use netenf_learn::{
-    ClusterLookup as _, Config, Direction, FlowEndpoint, Observation, PeerType, Provider, Reporter,
-    Timestamp, Workload,
+    ClusterLookup as _, Config, DenialKind, Direction, FlowEndpoint, Observation, PeerType,
+    Provider, Reporter, Timestamp, Workload,
 };
 use netenf_policy::{ExplainedDecision, Protocol};
 
@@ -187,6 +187,15 @@ pub fn evaluate_flows(index: &Index, monitor: &Monitor, all: &mut [EvaluatedFlow
         !is_skipped && flow.edge.is_some()
     };
     let mut flows: Vec<&mut EvaluatedFlow> = all.iter_mut().filter(needs_verdict).collect();
+    // A node does not know at which end it has stopped an attempt.
+    for flow in &mut flows {
+        if flow.denied.as_ref().is_some_and(|cause| cause.kind == Some(DenialKind::Unknown))
+            && let Some(by) =
+                flow.edge.as_ref().and_then(|edge| monitor.denying_policy(index, edge, None))
+        {
+            flow.direction = by.direction;
+        }
+    }
     let attempts: Vec<ConnectionAttempt<'_>> = flows
         .iter()
         .filter_map(|evaluated| {

@@ -13,9 +13,9 @@ use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_learn::Workload;
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_policy::address_range::AddressRange;
-use netenf_policy::{Endpoint, Labels, PodEndpoint, dns};
+use netenf_policy::{Endpoint, ForeignEndpoint, Labels, PodEndpoint, dns};
 
 use crate::endpoint::EndpointPattern;
 use crate::error::{Hint, QueryError};
@@ -32,6 +32,7 @@ mod cluster_name;
 mod connection;
 mod destination;
 pub mod expectation;
+mod group;
 mod identity;
 pub mod ignored;
 mod missing_rule;
@@ -39,6 +40,7 @@ mod network_note;
 mod opening;
 mod peer_group;
 mod policies;
+pub mod stand_in;
 
 pub use crate::evaluator::connection::Verdict;
 pub use crate::evaluator::connection::lookup::Lookup;
@@ -139,14 +141,15 @@ impl<'a> QueryContext<'a> {
     ) -> Result<ResolvedEndpoints, QueryError> {
         let index = self.index;
         let endpoints = match pattern {
-            EndpointPattern::Workload { namespace, kind, name } => {
-                self.workload(namespace.as_deref(), kind, name)
-            }
+            EndpointPattern::Workload { namespace, kind, name } => match self.members(pattern) {
+                members if members.is_empty() => self.workload(namespace.as_deref(), kind, name),
+                members => Ok(members.into_iter().flat_map(|(_, pods)| pods).collect()),
+            },
             EndpointPattern::Pod { namespace, name } => {
                 self.workload(namespace.as_deref(), "Pod", name)
             }
             EndpointPattern::Namespace(name) => return self.of_namespace(&name.as_str().into()),
-            EndpointPattern::Node(name) => match index.endpoint_of_node(name) {
+            EndpointPattern::Node(name) => match self.node(name) {
                 Some(endpoint) => Ok(vec![endpoint]),
                 None => {
                     let error = unknown("node", name, index.nodes().map(|node| &*node.name));
@@ -154,6 +157,18 @@ impl<'a> QueryContext<'a> {
                     Err(if is_any_known { error } else { error.hint(Hint::Objects(Some("nodes"))) })
                 }
             },
+            EndpointPattern::IngressProxy => {
+                Ok(vec![Endpoint::Foreign(ForeignEndpoint::IngressProxy)])
+            }
+            // Cilium's rules name nodes and the API server without their addresses.
+            EndpointPattern::AnyNode if index.is_for_cilium() && index.nodes().next().is_none() => {
+                Ok(vec![unknown_node(Vec::new())])
+            }
+            EndpointPattern::ApiServer
+                if index.is_for_cilium() && index.api_server_endpoints().is_empty() =>
+            {
+                Ok(vec![Endpoint::api_server()])
+            }
             EndpointPattern::AnyNode => {
                 let nodes = index.nodes().filter_map(|node| index.endpoint_of_node(&node.name));
                 found(nodes.collect(), "node", "nodes")
@@ -181,6 +196,17 @@ impl<'a> QueryContext<'a> {
         endpoints.map(ResolvedEndpoints::from)
     }
 
+    /// The node with this name or address.
+    fn node(&self, name: &str) -> Option<Endpoint> {
+        self.index.endpoint_of_node(name).or_else(|| {
+            let address = name.parse().ok()?;
+            Some(match self.index.endpoint_at(address) {
+                node @ Endpoint::Node { .. } => node,
+                _ => unknown_node(self.index.matched_node_addresses(&[address])),
+            })
+        })
+    }
+
     /// The only workload of that kind and name.
     fn named(
         &self,
@@ -188,6 +214,10 @@ impl<'a> QueryContext<'a> {
         kind: &str,
         name: &str,
     ) -> Result<Workload, QueryError> {
+        let wanted = Workload::new(namespace.unwrap_or_default(), kind, name);
+        if self.index.has_workload(&wanted) {
+            return Ok(wanted);
+        }
         let here = |workload: &Workload| {
             namespace.is_none_or(|namespace| *workload.namespace == *namespace)
                 && (&*workload.kind, &*workload.name) == (kind, name)
@@ -197,7 +227,6 @@ impl<'a> QueryContext<'a> {
         match found[..] {
             [one] => Ok(one.clone()),
             [] => {
-                let wanted = Workload::new(namespace.unwrap_or_default(), kind, name);
                 let display_name =
                     if namespace.is_some() { qualified_name(&wanted) } else { short(&wanted) };
                 let names: Vec<String> = known.iter().map(qualified_name).collect();
@@ -268,6 +297,7 @@ impl<'a> QueryContext<'a> {
             | EndpointPattern::DomainName(_)
             | EndpointPattern::World
             | EndpointPattern::ApiServer
+            | EndpointPattern::IngressProxy
             | EndpointPattern::AnyNode => Err(not_a_workload()),
         }
     }
@@ -319,30 +349,6 @@ impl<'a> QueryContext<'a> {
         self.endpoints_of(&self.named(namespace, kind, name)?)
     }
 
-    /// Every known pod of the namespace, or one pod without labels if none is known.
-    fn of_namespace(&self, namespace: &Arc<str>) -> Result<ResolvedEndpoints, QueryError> {
-        let own = self
-            .workloads_with_endpoints()
-            .into_iter()
-            .filter(|(own, _)| own.namespace == *namespace);
-        let endpoints: Vec<Endpoint> = own.flat_map(|(_, endpoints)| endpoints).collect();
-        if !endpoints.is_empty() {
-            return Ok(endpoints.into());
-        }
-        let known: Vec<Workload> = self.workloads();
-        let names: BTreeSet<&str> = known.iter().map(|own| &*own.namespace).collect();
-        if !names.is_empty() && !self.index.has_namespace(namespace) {
-            return Err(unknown("namespace", namespace, names.into_iter()));
-        }
-        let note = format!(
-            "no pods found in namespace {namespace}; the answer is for a pod without labels"
-        );
-        Ok(ResolvedEndpoints {
-            endpoints: vec![Endpoint::Pod(self.index.any_pod_in(namespace))],
-            note: Some(note),
-        })
-    }
-
     /// Workloads of the cluster, and those that proposals and policies mention.
     fn workloads(&self) -> Vec<Workload> {
         let mut all: Vec<Workload> = self.index.workloads_and_pods().collect();
@@ -390,6 +396,11 @@ pub fn qualified_name(workload: &Workload) -> String {
 /// `kind/name`.
 fn short(workload: &Workload) -> String {
     format!("{}/{}", workload.kind.to_lowercase(), workload.name)
+}
+
+/// A node that is not among the objects.
+fn unknown_node(addresses: Vec<std::net::IpAddr>) -> Endpoint {
+    Endpoint::Node { name: "".into(), labels: Labels::default(), addresses }
 }
 
 fn found(

@@ -1,15 +1,16 @@
 //! The connections that a folder or a cluster has recorded.
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use netenf_api::{FlowSourceStatus, PeerRef};
-use netenf_learn::label;
+use netenf_learn::label::PodOrigin;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
+use netenf_learn::{ClusterLookup as _, Workload, label};
 use netenf_objects::Index;
 use netenf_objects::time::api_time;
-use netenf_policy::Selector;
+use netenf_policy::{PodEndpoint, Selector};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
@@ -19,12 +20,14 @@ use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
 mod gap;
+mod release;
 mod saved_edge;
 mod table;
 
 pub use netenf_proposals::lifecycle::peer::subject;
 
 pub use gap::{GapCause, TableGap};
+pub use release::{Overlay, Release};
 pub use saved_edge::{SavedEdge, SavedEndpoint, read_edges};
 pub use table::{DecodeError, KnownRows, SavedTable, namespaces_of};
 
@@ -59,6 +62,10 @@ pub struct RecordedTraffic {
     pub unread: Vec<String>,
     /// The agent's source, for a preflight on a cluster.
     pub source: Option<LiveSource>,
+    /// The scrapers and ingress controllers, which find their targets while they run.
+    pub discovering: BTreeSet<Workload>,
+    /// The manifests that are laid over the objects.
+    pub release: Option<Release>,
 }
 
 /// When flows were recorded.
@@ -99,6 +106,42 @@ impl RecordedTraffic {
             unchecked: Vec::new(),
             unread: Vec::new(),
             source: None,
+            discovering: BTreeSet::new(),
+            release: None,
+        }
+    }
+
+    /// Lets each recorded Job stand for its next run. A deleted one is added to the objects, and the
+    /// calls of one without labels get those that its template has now.
+    pub fn expect_next_runs(&mut self) {
+        let mut runs = Vec::new();
+        for edge in self.edges.iter_mut().chain(&mut self.denied) {
+            let client = edge.source.peer.workload().filter(|client| {
+                client.is_short_lived() && self.index.has_objects_in(&client.namespace)
+            });
+            runs.extend(client.map(|client| (client, edge)));
+        }
+        runs.sort_by_key(|(_, edge)| std::cmp::Reverse((edge.source.labels.is_some(), edge.last)));
+        for (client, ObservedEdge { source, .. }) in runs {
+            let labels = self
+                .index
+                .label_rules()
+                .split(&source.labels.clone().unwrap_or_default(), PodOrigin::Unknown)
+                .labels;
+            // A mesh reports identities, and no labels.
+            let is_unlabeled = labels.is_empty() && source.peer.identity.is_none();
+            if &*client.kind == "Job" && (is_unlabeled || !labels.is_empty()) {
+                self.index.expect_workload(
+                    client.clone(),
+                    &PodEndpoint { labels, ..PodEndpoint::default() },
+                );
+            }
+            if is_unlabeled
+                && !self.index.is_host_network(&client)
+                && let Some(labels) = self.index.labels(&client)
+            {
+                Arc::make_mut(source).labels = Some(labels);
+            }
         }
     }
 

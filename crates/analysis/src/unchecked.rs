@@ -12,6 +12,8 @@ use crate::reachability::unseen::PossibleEnd;
 /// How certain it is that a declared connection is made.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Certainty {
+    /// A name or a convention suggests it. Only a preflight asks about it.
+    Guessed,
     /// Several workloads read the address, or it is only an offer, as an annotation for scraping is.
     Possible,
     /// A bare name, a role or a monitor suggests it.
@@ -32,7 +34,7 @@ pub enum UncheckedKind {
 }
 
 /// A declared connection that has no verdict.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct UncheckedConnection {
     /// Why it has none.
     pub kind: UncheckedKind,

@@ -431,6 +431,7 @@ fn declared_key(declared: &DeclaredConnection) -> Option<Key> {
         EndpointPattern::Pod { .. }
         | EndpointPattern::Namespace(_)
         | EndpointPattern::Node(_)
+        | EndpointPattern::IngressProxy
         | EndpointPattern::AnyNode
         | EndpointPattern::ApiServer
         | EndpointPattern::World => None,

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use netenf_api::{AcknowledgedViolation, Mode, PeerRef, Violation, ViolationReason};
 use netenf_learn::proposal::LearningResult;
 use netenf_learn::proposal::ObservedEndpoint;
+use netenf_learn::{PeerType, cluster_dns};
 use netenf_objects::{Diagnostic, Index};
 use netenf_proposals::lifecycle::{ResourceKey, Stored};
 
@@ -174,6 +175,9 @@ pub fn all_denials(
 
 /// The policy that denied the connections, as `KIND/NAMESPACE/NAME`.
 pub fn deciding_policy(violation: &Violation) -> String {
+    if violation.is_unexplained() {
+        return "no-known-policy".to_owned();
+    }
     let Some(by) = &violation.decided_by else { return "unknown-policy".to_owned() };
     let parts = [by.kind.as_deref(), by.namespace.as_deref(), by.name.as_deref()];
     parts.into_iter().flatten().collect::<Vec<_>>().join("/")
@@ -212,4 +216,13 @@ pub fn count_without_policy(policies: &[MonitoredPolicy], learned: &LearningResu
                 && !has_policy((netenf_policy::Direction::Ingress, &edge.destination))
         })
         .count()
+}
+
+/// Whether it is a refused lookup, which is listed as a call to the name alone on the port of DNS.
+pub fn is_refused_lookup(drop: &Violation) -> bool {
+    let PeerRef { kind, address, addresses, names, .. } = &drop.dest;
+    let is_only_name = address.is_none() && addresses.is_empty() && !names.is_empty();
+    PeerType::from(kind) == PeerType::External
+        && is_only_name
+        && drop.dst_port == Some(cluster_dns::PORT)
 }

@@ -4,6 +4,8 @@ use kube::core::Rule;
 
 use crate::string_enum::words;
 
+use crate::metadata::{DEFAULT_DENY_EGRESS, DEFAULT_DENY_INGRESS};
+
 words! {
     /// What enforces a policy.
     "backend"
@@ -31,8 +33,8 @@ words! {
 // === validation rules of both kinds ===
 
 /// The validation rules for a spec, checked on creation and on update.
-pub(crate) fn body_rules() -> [Rule; 5] {
-    [one_body(), kubernetes_selector(), istio_selector(), policy_types(), istio_direction()]
+pub(crate) fn body_rules() -> [Rule; 4] {
+    [one_body(), istio_selector(), policy_types(), istio_direction()]
 }
 
 /// Rejects a change of the backend.
@@ -49,16 +51,19 @@ fn one_body() -> Rule {
     .message("backend must match exactly one populated backend spec")
 }
 
-/// Requires labels in the pod selector: an empty one would select the whole namespace.
-fn kubernetes_selector() -> Rule {
-    Rule::new(
-        "!has(self.kubernetes) || (has(self.kubernetes.podSelector) && \
-         ((has(self.kubernetes.podSelector.matchLabels) && \
-         size(self.kubernetes.podSelector.matchLabels) > 0) || \
-         (has(self.kubernetes.podSelector.matchExpressions) && \
-         size(self.kubernetes.podSelector.matchExpressions) > 0)))",
-    )
+/// Requires labels in the pod selector, except of a default-deny: an empty one selects the whole
+/// namespace. It is a rule of the whole object, since it needs the name.
+pub(crate) fn kubernetes_selector() -> Rule {
+    Rule::new(format!(
+        "!has(self.spec.kubernetes) || (has(self.spec.kubernetes.podSelector) && \
+         ((has(self.spec.kubernetes.podSelector.matchLabels) && \
+         size(self.spec.kubernetes.podSelector.matchLabels) > 0) || \
+         (has(self.spec.kubernetes.podSelector.matchExpressions) && \
+         size(self.spec.kubernetes.podSelector.matchExpressions) > 0) || \
+         self.metadata.name in ['{DEFAULT_DENY_EGRESS}', '{DEFAULT_DENY_INGRESS}']))",
+    ))
     .message("kubernetes.podSelector must have matchLabels or matchExpressions")
+    .field_path(".spec")
 }
 
 /// Requires labels in the selector: an empty one would select the whole namespace.

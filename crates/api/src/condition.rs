@@ -74,6 +74,8 @@ words! {
         MissedPods = "MissedPods",
         /// Rules miss pods or endpoints that they were written for, or select no pod any more.
         StaleRules = "StaleRules",
+        /// The default-deny does not select some workloads that have no policy.
+        OpenPods = "OpenPods",
         /// The rules for the API server were moved to its current addresses.
         ApiServerMoved = "ApiServerMoved",
         /// No connection of the workload was observed.

@@ -15,6 +15,15 @@ pub const NAME: &str = "netenf";
 /// How old the newest flow may be while flows count as arriving.
 pub const MAX_SILENCE: Duration = Duration::from_mins(5);
 
+/// The condition that says whether node agents report blocked connections.
+pub const DROPS_VISIBLE: &str = "DropsVisible";
+
+/// Its reason if none of them does.
+pub const ON_NO_NODE: &str = "OnNoNode";
+
+/// The condition that names a connection which should have been blocked.
+pub const NOT_ENFORCED: &str = "NotEnforced";
+
 /// The most nodes in a list of the status.
 pub const MAX_NODES: usize = 100;
 
@@ -71,6 +80,8 @@ pub struct FlowSourceStatus {
     pub endpoint: String,
     /// Ready: flows can arrive. Otherwise the message names the cause and the fix.
     /// Receiving: the newest flow is less than five minutes old.
+    /// `DropsVisible`, with node agents: blocked connections are reported on all nodes.
+    /// `NotEnforced`, if present: a connection succeeded although a policy denies it.
     #[schemars(extend(
         "x-kubernetes-list-type" = "map",
         "x-kubernetes-list-map-keys" = ["type"]
@@ -117,4 +128,11 @@ pub struct AuditedPolicy {
     pub count: i64,
     /// The latest of them.
     pub example: String,
+}
+
+impl FlowSourceStatus {
+    /// The condition of this type.
+    pub fn condition(&self, name: &str) -> Option<&Condition> {
+        self.conditions.iter().find(|condition| condition.type_ == name)
+    }
 }

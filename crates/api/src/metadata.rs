@@ -23,6 +23,23 @@ pub const REVERT_AFTER_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-
 /// confirms protect mode.
 pub const REVERT_AT_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-at";
 
+/// Annotation in a manifest: limits protect mode to a duration such as `600s`, after which the agent
+/// suspends the policy. Removing it confirms protect mode.
+pub const TRIAL_ANNOTATION: &str = "networkenforcer.kubewarden.io/trial";
+
+/// Annotation on a policy: the time at which the agent began the trial of [`TRIAL_ANNOTATION`].
+pub const TRIAL_STARTED_ANNOTATION: &str = "networkenforcer.kubewarden.io/trial-started";
+
+/// Annotation in a manifest: the peers that some of its rules stand for, as JSON, where the spec does
+/// not show that.
+pub const RULES_FOR_ANNOTATION: &str = "networkenforcer.kubewarden.io/rules-for";
+
+/// Annotation on the copy of a policy that is applied before a hook: the name of that policy.
+pub const COPY_OF_ANNOTATION: &str = "networkenforcer.kubewarden.io/copy-of";
+
+/// Ends the name of such a copy.
+pub const HOOK_SUFFIX: &str = "-hook";
+
 /// Annotation on a policy with a time limit: the evidence of pruned rules as JSON. At the limit the
 /// agent restores these rules, and keeps the mode.
 pub const REVERT_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/revert-rules";
@@ -67,6 +84,22 @@ pub const EXTENDED_RULES_ANNOTATION: &str = "networkenforcer.kubewarden.io/exten
 
 /// Ends the name of a policy's `ApplicationNetworkPolicy`, which must differ from that of its `NetworkPolicy`.
 pub const COMPANION_SUFFIX: &str = "-names";
+
+/// The name of a namespace's default-deny for egress.
+pub const DEFAULT_DENY_EGRESS: &str = "new-workloads-egress";
+
+/// The name of a namespace's default-deny for ingress.
+pub const DEFAULT_DENY_INGRESS: &str = "new-workloads-ingress";
+
+/// Follows the name of a default-deny in those of its further `NetworkPolicy` objects.
+pub const PART_INFIX: &str = "-part-";
+
+/// Annotation on a default-deny: the pod selectors of demoted and ignored proposals, by name, as JSON.
+pub const LEFT_OPEN_ANNOTATION: &str = "networkenforcer.kubewarden.io/left-open";
+
+/// Annotation on a policy: the connections of other workloads than its own that stay blocked, each
+/// with its reason, as JSON.
+pub const KEPT_BLOCKED_ANNOTATION: &str = "networkenforcer.kubewarden.io/kept-blocked";
 
 /// Annotation on a workload: the peers that connect to it.
 pub const INTENT_FROM_ANNOTATION: &str = "networkenforcer.kubewarden.io/intent-from";
@@ -120,6 +153,13 @@ pub fn acknowledge_annotation(id: &str) -> String {
 /// The violation id that an annotation acknowledges.
 pub fn acknowledged_violation_id(annotation: &str) -> Option<&str> {
     annotation.strip_prefix(ACKNOWLEDGE_ANNOTATION_PREFIX)
+}
+
+/// The default-deny that has this name, or a part with this name.
+pub fn default_deny_of(name: &str) -> Option<&'static str> {
+    [DEFAULT_DENY_EGRESS, DEFAULT_DENY_INGRESS].into_iter().find(|own| {
+        name.strip_prefix(own).is_some_and(|rest| rest.is_empty() || rest.starts_with(PART_INFIX))
+    })
 }
 
 #[cfg(test)]

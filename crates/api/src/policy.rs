@@ -23,7 +23,6 @@ const ENFORCER_DELAY: SignedDuration = SignedDuration::from_secs(5);
 
 /// The allowed connections of a workload, and what happens to all others.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, CustomResource, JsonSchema)]
-#[expect(clippy::duplicated_attributes, reason = "several print columns have one type")]
 #[kube(
     group = "networkenforcer.kubewarden.io",
     version = "v1alpha1",
@@ -32,6 +31,7 @@ const ENFORCER_DELAY: SignedDuration = SignedDuration::from_secs(5);
     shortname = "wnp",
     category = "netenf",
     namespaced,
+    validation = backend::kubernetes_selector(),
     status = "WorkloadNetworkPolicyStatus",
     derive = "PartialEq",
     doc = "The allowed connections of one workload in one direction; others are reported (monitor) or also blocked (protect).",

@@ -15,7 +15,6 @@ use crate::schema::{atomic_selectors, without_null};
 
 /// The connections that are proposed to be allowed for a workload.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, CustomResource, JsonSchema)]
-#[expect(clippy::duplicated_attributes, reason = "several print columns have one type")]
 #[kube(
     group = "networkenforcer.kubewarden.io",
     version = "v1alpha1",
@@ -24,6 +23,7 @@ use crate::schema::{atomic_selectors, without_null};
     shortname = "wnpp",
     category = "netenf",
     namespaced,
+    validation = backend::kubernetes_selector(),
     status = "WorkloadNetworkPolicyProposalStatus",
     derive = "PartialEq",
     doc = "What was learned about the connections of one workload in one direction, for a person to review and promote.",

@@ -123,9 +123,20 @@ pub struct AcknowledgedViolation {
 }
 
 impl Violation {
+    /// Whether it is an attempt that a node has stopped, although no known policy denies it. No
+    /// policy lists such a drop.
+    pub fn is_unexplained(&self) -> bool {
+        self.reason == ViolationReason::Unexpected && self.is_of_others()
+    }
+
+    /// Whether it is a drop that no policy of this API group has caused. Its ID has a form of its own.
+    pub fn is_of_others(&self) -> bool {
+        self.reason != ViolationReason::NoRule && self.id.starts_with('d')
+    }
+
     /// Whether the enforcer denied what a rule allows.
     pub fn is_unexpected(&self) -> bool {
-        self.reason == ViolationReason::Unexpected
+        self.reason == ViolationReason::Unexpected && !self.is_of_others()
     }
 
     /// Its place in lists: unexpected denials first, then the latest.

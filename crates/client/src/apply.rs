@@ -6,12 +6,17 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIResource;
 use kube::api::{GetParams, Patch, PatchParams, PostParams};
 use kube::core::Request;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::list::Collection;
 use crate::resource::send;
+
+mod ownership;
+
+/// How often fields are taken over while controllers write the object.
+const MAX_ATTEMPTS: usize = 10;
 
 /// With kubectl's name, both commands can apply the same objects in turn without conflicts.
 const FIELD_MANAGER: &str = "kubectl";
@@ -63,12 +68,49 @@ impl Applier {
     }
 
     /// Applies an object, in `namespace` if its kind has namespaces. One with `generateName` is
-    /// created.
+    /// created. What an earlier apply has set and the object lacks is removed.
     pub fn apply(&mut self, object: &Value, namespace: &str) -> Result<Applied, ClientError> {
+        let mut applied = self.write(object, namespace)?;
+        for attempt in 1..=MAX_ATTEMPTS {
+            let Some(patch) = ownership::take_over(&applied.object) else { break };
+            if self.options.is_dry_run || object["metadata"]["name"].is_null() {
+                return Ok(applied);
+            }
+            match self.merge(&mut applied, &patch) {
+                Err(error) if error.code() != Some(409) || attempt == MAX_ATTEMPTS => {
+                    return Err(error);
+                }
+                Ok(()) | Err(_) => applied = self.write(object, namespace)?,
+            }
+        }
+        for field in ownership::remaining_rules(object, &applied.object) {
+            if self.options.conflicts == Conflicts::Fail {
+                let message =
+                    format!("it keeps the rules in spec.{field}, which another tool has set");
+                return Err(ClientError::Refused {
+                    operation: operation(object),
+                    code: 409,
+                    message,
+                });
+            }
+            self.merge(&mut applied, &json!({"spec": {field: null}}))?;
+        }
+        Ok(applied)
+    }
+
+    fn merge(&self, applied: &mut Applied, patch: &Value) -> Result<(), ClientError> {
+        let name = encode(applied.object["metadata"]["name"].as_str().unwrap_or_default());
+        let parameters = PatchParams { dry_run: self.options.is_dry_run, ..PatchParams::default() };
+        let request = applied.requests.patch(&name, &parameters, &Patch::Merge(patch));
+        applied.object = send(&self.connection, &operation(&applied.object), request)?;
+        Ok(())
+    }
+
+    fn write(&mut self, object: &Value, namespace: &str) -> Result<Applied, ClientError> {
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let (version, kind, name) =
             (text(&object["apiVersion"]), text(&object["kind"]), text(&object["metadata"]["name"]));
-        let operation = format!("apply {}/{name}", kind.to_lowercase());
+        let operation = operation(object);
         let resource = self.resource(&operation, &version, &kind)?;
         let requests =
             Collection::new(&version, &resource.name, resource.namespaced.then_some(namespace))
@@ -164,6 +206,12 @@ impl Applier {
             message,
         })
     }
+}
+
+fn operation(object: &Value) -> String {
+    let [kind, name] = [&object["kind"], &object["metadata"]["name"]]
+        .map(|field| field.as_str().unwrap_or_default());
+    format!("apply {}/{name}", kind.to_lowercase())
 }
 
 fn encode(name: &str) -> String {

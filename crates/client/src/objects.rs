@@ -81,6 +81,29 @@ impl Connection {
         Ok(versions.map(|version| version.group_version).chain(["v1".to_owned()]).collect())
     }
 
+    /// Each served `GROUP/VERSION` and `GROUP/VERSION/KIND`. As in Helm, a group that does not
+    /// answer has no kinds.
+    pub fn served_apis(&self) -> Result<Vec<String>, ClientError> {
+        let (client, mut apis) = (self.client(), self.served_versions()?);
+        let requests = apis.iter().filter(|version| *version != "v1").map(|version| {
+            self.request("list API resources", client.list_api_group_resources(version))
+        });
+        let lists = self.block_on(futures_util::future::join_all(requests));
+        for list in lists.into_iter().flatten() {
+            let version = list.group_version;
+            apis.extend(
+                list.resources.iter().map(|resource| format!("{version}/{}", resource.kind)),
+            );
+        }
+        Ok(apis)
+    }
+
+    /// The version of the API server, such as `v1.33.1`.
+    pub fn server_version(&self) -> Result<String, ClientError> {
+        let client = self.client();
+        Ok(self.block_on(self.request("read the version", client.apiserver_version()))?.git_version)
+    }
+
     fn list_collection(
         &self,
         collection: &Collection,

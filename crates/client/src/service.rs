@@ -53,6 +53,14 @@ impl Connection {
         })
     }
 
+    /// The namespaces that have a Service of this name.
+    pub fn namespaces_with_service(&self, name: &str) -> Result<Vec<String>, ClientError> {
+        let services = Api::<Service>::all(self.client());
+        let named = ListParams::default().fields(&format!("metadata.name={name}"));
+        let found = self.block_on(self.request("list services", services.list(&named)))?;
+        Ok(found.items.into_iter().filter_map(|service| service.metadata.namespace).collect())
+    }
+
     /// Connects to a port of a Service, at a pod that runs now. It uses no local port, so other
     /// local users cannot reach it.
     pub async fn forward_to_service(

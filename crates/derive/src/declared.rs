@@ -24,6 +24,7 @@ use crate::{
 };
 
 mod change;
+mod questions;
 mod unseen;
 
 /// Stands for the file of these objects.
@@ -50,6 +51,16 @@ pub struct Declared {
     pub unseen: Unseen,
     /// The calls that reach no pod, whatever the policies are.
     pub unroutable: BTreeSet<UnroutableCall>,
+    /// The scrapers and ingress controllers.
+    pub discovering: BTreeSet<Workload>,
+}
+
+/// What the connections are found for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Purpose {
+    Audit,
+    Preflight,
+    Operands,
 }
 
 impl Declarations {
@@ -58,15 +69,14 @@ impl Declarations {
         Self { documents: Documents::default(), namespace: namespace.unwrap_or("default").into() }
     }
 
-    /// All connections, including those of further replicas.
-    pub fn into_expected(self, index: &Index) -> Declared {
-        self.derive(index, |_| true, Vec::new())
+    /// The connections that a preflight asks about, including guessed ones and those of further replicas.
+    pub fn to_expected(&self, index: &Index) -> Declared {
+        self.derive(index, Purpose::Preflight, Vec::new())
     }
 
     /// The connections of today's pods, and the workloads of operators that are not in `index` yet.
     pub fn to_declared(&self, index: &Index) -> Declared {
-        let mut declared =
-            self.derive(index, |edge| !edge.is_for_more_replicas(), control_plane_calls(index));
+        let mut declared = self.derive(index, Purpose::Audit, control_plane_calls(index));
         declared
             .unchecked
             .extend(index.top_workloads().flat_map(|workload| probes(index, workload)));
@@ -88,14 +98,14 @@ impl Declarations {
         if self.documents.objects.is_empty() {
             Vec::new()
         } else {
-            self.derive(index, |_| false, Vec::new()).operands
+            self.derive(index, Purpose::Operands, Vec::new()).operands
         }
     }
 
     fn derive(
         &self,
         index: &Index,
-        is_wanted: fn(&&Edge) -> bool,
+        purpose: Purpose,
         of_sidecars: Vec<DeclaredConnection>,
     ) -> Declared {
         // The network plugin decides about rules, and not about connections.
@@ -133,6 +143,12 @@ impl Declarations {
             ends.add(&edge);
         }
         let to_unknown_hosts = derivation.gaps.iter().filter(|gap| is_to_unknown_host(gap));
+        let client_ports = questions::ClientPorts::new(&derivation, index);
+        let is_wanted = |edge: &&Edge| match purpose {
+            Purpose::Audit => !edge.is_for_more_replicas(),
+            Purpose::Preflight => !client_ports.contain(edge),
+            Purpose::Operands => false,
+        };
         let edges = derivation.edges.iter().filter(is_wanted).chain(to_unknown_hosts);
         // Each cluster binds some roles to all accounts.
         let is_for_all_accounts = |edge: &Edge| edge.is_hint() && edge.has_rule(Rule::RoleBinding);
@@ -166,6 +182,10 @@ impl Declarations {
                 }
                 declared.connections.extend(connection);
             }
+        }
+        if purpose == Purpose::Preflight {
+            declared.connections.extend(questions::guesses(&derivation, &client_ports, index));
+            declared.discovering = questions::discovering(&derivation, index);
         }
         declared.unseen = ends.unseen;
         declared.unroutable = derivation.unroutable;
@@ -242,7 +262,9 @@ impl Declarations {
         if let Some(items) = take_items(&mut value) {
             return items.into_iter().for_each(|item| self.add_in(item, namespace));
         }
-        if may_declare(&value) && value["metadata"]["name"].is_string() {
+        let has_name =
+            ["name", "generateName"].iter().any(|field| value["metadata"][field].is_string());
+        if may_declare(&value) && has_name {
             let namespace = value["metadata"]["namespace"].as_str().or(namespace);
             let namespace = namespace.map_or_else(|| self.namespace.clone(), Arc::from);
             self.documents.objects.push(Document {

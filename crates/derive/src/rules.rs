@@ -21,7 +21,7 @@ mod dynamic;
 mod existing_caller;
 mod exposure;
 mod hint;
-mod ingress_controller;
+pub(crate) mod ingress_controller;
 mod intent;
 mod operand;
 pub(crate) mod release;

@@ -80,7 +80,7 @@ pub enum SkipReason {
     InconsistentEndpoint,
     /// Denied before the pod's identity was assigned.
     TransientIdentity,
-    /// It failed, and one end has the address of a pod that no longer exists.
+    /// It failed or is idle, and one end has the address of a pod that no longer exists.
     DeletedPod,
     /// To the cluster's DNS, which gets no ingress proposal.
     ClusterDns,

@@ -117,6 +117,11 @@ pub enum SelectorOrigin {
 // === impl Workload ===
 
 impl Workload {
+    /// Whether its pods run for one task, and have no selector of their own.
+    pub fn is_short_lived(&self) -> bool {
+        ["CronJob", "Job", "Pod", "Pods"].contains(&&*self.kind)
+    }
+
     /// The kind of the pods that another pod controls, such as the executors of a Spark driver. The
     /// workload has the name of that pod.
     pub const CHILD_PODS: &str = "ChildPods";

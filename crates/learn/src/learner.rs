@@ -71,7 +71,7 @@ pub struct Learner<D> {
     pub(crate) counters: Counters,
     pub(crate) denials: SharedVec<DenialTotals>,
     denial_ids: Map<DenialKey, u32>,
-    /// What passed only because a policy is not enforced, with the number of connections.
+    /// What passed only because a policy is not enforced, and refused lookups, each with its count.
     pub(crate) audited: Map<DenialKey, (ObservationTotals, u64)>,
     /// Traffic in protocols that no rule can express, by source, destination and protocol.
     pub(crate) unsupported_protocols: Map<(u32, u32, Arc<str>), ObservationTotals>,
@@ -203,6 +203,8 @@ impl<D: ClusterLookup> Learner<D> {
         let result = self.add_classified(observation, class);
         if observation.verdict == Verdict::Audit {
             self.add_audited(observation, class);
+        } else if observation.denial_kind == Some(crate::DenialKind::Lookup) {
+            self.add_refused_lookup(observation);
         }
         if let Err(skip) = result {
             *self.counters.skipped.entry(skip).or_default() += 1;

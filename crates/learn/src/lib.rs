@@ -80,6 +80,7 @@ pub use proposal_builder::{
     resolve_endpoint,
 };
 pub use resolve::hidden_client::is_node_or_router;
+pub use resolve::is_link_local;
 pub use resolve::is_own_node_address;
 pub use stored_text::{BLOCKED_NOTE, Note};
 pub use time::Timestamp;

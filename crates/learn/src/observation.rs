@@ -80,9 +80,11 @@ pub struct Observation {
     /// The last known packet of connections that were counted later. Their addresses may have other
     /// owners by [`Self::time`].
     pub idle_since: Option<Timestamp>,
+    /// When the last of the connections began whose handshake a node agent saw succeed.
+    pub opened_at: Option<Timestamp>,
     /// Whether its connections began before the period that it is about.
     pub was_open: bool,
-    /// The DNS answer that this flow carried; it maps addresses to names.
+    /// The DNS answer that this flow carried; it maps addresses to names. A refused lookup has none.
     pub dns: Option<Arc<DnsAnswer>>,
     /// How many connections this stands for: 1 for events of packets, more for aggregates.
     pub connections: u64,
@@ -251,6 +253,10 @@ pub enum DenialKind {
     Rule,
     /// Policies of the tier of NetworkPolicies select the pod, and none allows it.
     Isolation,
+    /// A packet filter stopped it. That need not be a policy: only an evaluation can tell.
+    Unknown,
+    /// A DNS proxy refused to look up the name of the destination.
+    Lookup,
 }
 
 /// The side of a connection that reported it.
@@ -346,6 +352,7 @@ impl Observation {
             service: None,
             service_address: None,
             idle_since: None,
+            opened_at: None,
             was_open: false,
             dns: None,
             connections: 1,
@@ -368,6 +375,17 @@ impl Observation {
     /// Whether it is from a list of open sockets. Each list repeats them, and flows may do so too.
     pub(crate) fn is_listed_socket(&self) -> bool {
         self.event == Event::Opened && self.answered.is_some()
+    }
+
+    /// Whether it is an idle entry of connection tracking. That outlives its pods by up to five days.
+    pub(crate) fn was_found_idle(&self) -> bool {
+        // A new connection waits for up to six seconds before it counts as unanswered.
+        const MIN_IDLE: std::time::Duration = std::time::Duration::from_secs(7);
+        let is_idle = |(since, time): (Timestamp, Timestamp)| since < time.minus(MIN_IDLE);
+        self.provider == Provider::Node
+            && self.verdict == Verdict::Forwarded
+            && !self.is_listed_socket()
+            && self.idle_since.zip(self.time).is_some_and(is_idle)
     }
 
     /// The time at which the addresses belonged to the endpoints.

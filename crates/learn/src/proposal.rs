@@ -50,7 +50,7 @@ pub struct LearningResult {
     /// Denied connections and the policies that denied them.
     pub denials: Vec<Denial>,
     /// Connections that passed only because of an audit mode, a staged policy or a dry run. They are
-    /// among `edges` too.
+    /// among `edges` too. Also the refused lookups, which are no connections and violate no policy of ours.
     pub audited: Vec<Denial>,
     /// The states of the nodes, as the sources reported them.
     pub nodes: BTreeMap<Arc<str>, NodeState>,

@@ -139,7 +139,7 @@ pub(crate) fn is_ambient_probe(address: IpAddr) -> bool {
 }
 
 /// Whether the address is link-local.
-pub(crate) fn is_link_local(address: IpAddr) -> bool {
+pub fn is_link_local(address: IpAddr) -> bool {
     match address {
         IpAddr::V4(v4) => v4.is_link_local(),
         IpAddr::V6(v6) => v6.is_unicast_link_local(),

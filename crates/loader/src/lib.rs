@@ -4,6 +4,7 @@
 //! the same objects as documents, from which policies are derived. Both list the kinds of
 //! [`netenf_objects::resource`].
 
+mod capabilities;
 mod cluster;
 mod error;
 mod inputs;
@@ -11,6 +12,7 @@ mod manifests;
 mod object_files;
 pub mod object_source;
 mod objects;
+mod release;
 mod renderer;
 mod repository;
 mod state_args;
@@ -21,6 +23,7 @@ pub use error::{InputError, InputErrorKind, LoadError};
 pub use inputs::{Inputs, Secrets};
 pub use manifests::SourceArgs;
 pub use objects::{ClusterObjects, Request};
+pub use release::Manifests;
 pub use renderer::{RenderArgs, Report};
 pub use repository::{Editable, RepositoryArgs};
 pub use state_args::{StateArgs, plugin_parser};

@@ -1,6 +1,6 @@
 //! Lists and opens the files with objects.
 
-use std::io::{BufRead, BufReader};
+use std::io::{BufRead, BufReader, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -44,6 +44,14 @@ pub(crate) fn object_files(folder: &Path) -> std::io::Result<Vec<PathBuf>> {
         !is_hidden && (path.is_dir() || has_objects(path))
     });
     Ok(paths)
+}
+
+/// Whether git-crypt has encrypted the file.
+pub(crate) fn is_git_crypt(file: &Path) -> bool {
+    let mut start = [0; 10];
+    file.is_file()
+        && std::fs::File::open(file).and_then(|mut file| file.read_exact(&mut start)).is_ok()
+        && start == *b"\0GITCRYPT\0"
 }
 
 /// Whether a file has objects by its name, which may end with that of a compression.

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use netenf_api::Backend;
+use netenf_api::metadata::COPY_OF_ANNOTATION;
 use netenf_client::{Connection, Listed};
 use netenf_derive::declared::Declarations;
 use netenf_input::Input;
@@ -22,9 +23,9 @@ use netenf_policy::PolicyObject;
 
 use crate::cluster::{CLUSTER, Lister, Namespaces};
 use crate::error::LoadError;
-use crate::object_files::read_files;
+use crate::object_files::{is_git_crypt, read_files};
 use crate::object_source::{self, Origin};
-use crate::renderer::{Renderer, Report};
+use crate::renderer::{RenderArgs, Report};
 use crate::repository::{Editable, RepositoryArgs, is_folder};
 use crate::state_args::StateArgs;
 use crate::template::require_rendered;
@@ -85,9 +86,13 @@ pub struct Request<'a> {
 // === impl ClusterObjects ===
 
 impl ClusterObjects {
+    /// The kind of the broken object that stands for an encrypted file.
+    pub const ENCRYPTED: &'static str = "encrypted file";
+
     /// Adds all objects of the request.
     pub fn load(&mut self, request: Request<'_>) -> Result<(), LoadError> {
         let Request { cluster, state, files, namespace, report } = request;
+        state.rendered.repository.render_for(cluster, &state.cluster_state);
         if let Some(cluster) = cluster {
             self.fetch(cluster, namespace)?;
         }
@@ -97,14 +102,16 @@ impl ClusterObjects {
             ("--cluster-state", repository.filter(|args| args.is_given())),
             namespace,
         )?;
+        if let Some(manifests) = &state.manifests {
+            manifests.add_to(self, namespace);
+        }
         self.policies_of_state = self.policies.len();
-        let renderers = state.rendered.renderers(namespace.unwrap_or("default"));
-        if !files.is_empty() || !renderers.is_empty() {
+        if !files.is_empty() || !state.rendered.is_empty() {
             let deployed = self.index.deployed();
             // The files that are judged come first, since only they can be changed.
             let of_state = std::mem::take(&mut self.namespace_files);
             self.read(files, ("--filename", repository), namespace)?;
-            self.render(renderers, namespace, report)?;
+            self.render(&state.rendered, namespace, report)?;
             self.index.roll_out(deployed);
             for (namespace, file) in of_state {
                 self.namespace_files.entry(namespace).or_insert(file);
@@ -252,14 +259,20 @@ impl ClusterObjects {
     /// Adds the objects of a kustomization or a chart.
     fn render(
         &mut self,
-        renderers: Vec<Renderer<'_>>,
+        args: &RenderArgs,
         namespace: Option<&str>,
         report: Report,
     ) -> Result<(), LoadError> {
-        for renderer in renderers {
+        let of_release = namespace.unwrap_or("default");
+        for renderer in args.renderers(of_release) {
             let (name, count) = (renderer.name(), self.count);
+            let text = renderer.run(report)?;
+            if let Some(release) = args.uncertain_release(&renderer, of_release, &text) {
+                self.notes.push(release.note());
+                self.index.add_uncertain_release(release);
+            }
             // Reading from memory does not fail.
-            drop(self.read_text(&name, &mut renderer.run(report)?.as_slice(), namespace));
+            drop(self.read_text(&name, &mut text.as_slice(), namespace));
             if self.count == count {
                 return Err(LoadError::failed(format!("{name} has no Kubernetes objects"))
                     .with_hint("check its resources or values"));
@@ -296,6 +309,9 @@ impl ClusterObjects {
         for part in &parts {
             self.unrendered.extend(part.unrendered.iter().cloned());
             self.releases += part.releases;
+            for release in &part.uncertain {
+                self.index.add_uncertain_release(release.clone());
+            }
             if let Some(problem) = &part.failure {
                 let name = part.folder.display().to_string();
                 self.diagnostics.push(Diagnostic::new(
@@ -311,6 +327,12 @@ impl ClusterObjects {
         for (part, manifest) in repository.manifests(&parts) {
             let (file, namespace) =
                 (manifest.file.display().to_string(), part.namespace_of(manifest).or(namespace));
+            if is_git_crypt(&manifest.file) {
+                let message = "git-crypt has encrypted it; unlock it, or add --exclude";
+                self.diagnostics.push(Diagnostic::new(&file, message));
+                self.policies.push(Object::Broken { kind: Self::ENCRYPTED.to_owned(), name: file });
+                continue;
+            }
             let known = self.policies.len();
             manifest.read(&mut |location, text| {
                 self.read_file((location, Some(&file)), text, namespace)
@@ -373,7 +395,7 @@ impl ClusterObjects {
         result
     }
 
-    fn read_text(
+    pub(crate) fn read_text(
         &mut self,
         location: &str,
         text: &mut dyn BufRead,
@@ -403,7 +425,13 @@ impl ClusterObjects {
         namespace: Option<&str>,
     ) -> std::io::Result<()> {
         let mut declarations = self.declarations.take();
-        let add = &mut |entry| self.add(entry, namespace);
+        let add = &mut |entry| {
+            if location != CLUSTER && is_hook_copy(&entry) {
+                self.count += 1;
+            } else {
+                self.add(entry, namespace);
+            }
+        };
         let result = match &mut declarations {
             Some(declarations) => read_with_declared(location, text, add, &mut |object| {
                 declarations.add_in(object, namespace);
@@ -466,6 +494,12 @@ impl ClusterObjects {
         }
         self.index.apply(object);
     }
+}
+
+/// Whether it is the copy of a policy for a hook, which exists only during a sync.
+fn is_hook_copy(entry: &Entry) -> bool {
+    let Entry::Object(Object::Policy(policy)) = entry else { return false };
+    policy.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(COPY_OF_ANNOTATION))
 }
 
 /// The name of an object of Cilium, Calico or Istio, as diagnostics have it.

@@ -5,8 +5,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use netenf_objects::index::UncertainRelease;
+
+use crate::capabilities::{Capabilities, Destination};
 use crate::error::LoadError;
-use crate::repository::RepositoryArgs;
+use crate::repository::{Release, RepositoryArgs};
 use crate::template::without_values;
 
 /// These names of folders say nothing about an application.
@@ -50,6 +53,8 @@ pub(crate) struct Renderer<'a> {
     arguments: Vec<OsString>,
     /// What it renders.
     input: &'a Path,
+    /// The cluster, if it renders a chart.
+    destination: Option<&'a Destination>,
 }
 
 // === impl RenderArgs ===
@@ -58,6 +63,11 @@ impl RenderArgs {
     /// Whether neither a kustomization nor a chart is named.
     pub fn is_empty(&self) -> bool {
         self.kustomize.is_empty() && self.chart.is_none()
+    }
+
+    /// The place of `--chart`.
+    pub fn chart_place(&self) -> Option<&PathBuf> {
+        self.chart.as_ref()
     }
 
     /// The same flags for other kustomizations or another chart; `None` if there are both or neither,
@@ -79,6 +89,7 @@ impl RenderArgs {
             verb: "kustomize",
             arguments: vec!["--".into(), folder.into()],
             input: folder,
+            destination: None,
         });
         kustomizations.chain(self.helm(namespace)).collect()
     }
@@ -120,6 +131,35 @@ impl RenderArgs {
             .collect()
     }
 
+    /// The release of `--chart`, if `renderer` gives it other policies than those in `text` for a
+    /// cluster that nothing rules out.
+    pub(crate) fn uncertain_release(
+        &self,
+        renderer: &Renderer<'_>,
+        namespace: &str,
+        text: &[u8],
+    ) -> Option<UncertainRelease> {
+        // A pipe can be read only once.
+        if self.values.iter().any(|file| file.exists() && !file.is_file()) {
+            return None;
+        }
+        let render = |(capabilities, doubt)| {
+            let output = renderer.command(Some(&capabilities)).output().ok()?;
+            output
+                .status
+                .success()
+                .then(|| (String::from_utf8_lossy(&output.stdout).into_owned(), doubt))
+        };
+        let others = renderer.destination?.capabilities().alternatives();
+        let others: Vec<_> = others.into_iter().filter_map(render).collect();
+        Release::named(self.release.as_ref()?).uncertain(
+            renderer.input,
+            namespace,
+            &String::from_utf8_lossy(text),
+            &others,
+        )
+    }
+
     pub(crate) fn helm(&self, namespace: &str) -> Option<Renderer<'_>> {
         let (chart, release) = self.chart.as_ref().zip(self.release.as_ref())?;
         let mut arguments: Vec<OsString> =
@@ -130,13 +170,27 @@ impl RenderArgs {
         arguments.extend(self.values.iter().flat_map(|file| ["--values".into(), file.into()]));
         arguments.extend(self.set.iter().flat_map(|value| ["--set".into(), value.into()]));
         arguments.extend(["--".into(), release.into(), chart.into()]);
-        Some(Renderer { program: "helm", verb: "template", arguments, input: chart })
+        Some(Renderer {
+            program: "helm",
+            verb: "template",
+            arguments,
+            input: chart,
+            destination: Some(&self.repository.destination),
+        })
     }
 }
 
 // === impl Renderer ===
 
 impl Renderer<'_> {
+    /// Also renders the hooks that a chart has only for upgrades.
+    pub(crate) fn for_upgrade(mut self) -> Self {
+        if self.program == "helm" {
+            self.arguments.insert(0, "--is-upgrade".into());
+        }
+        self
+    }
+
     /// Its name in messages. The arguments stay out of it, since values may be secret.
     pub(crate) fn name(&self) -> String {
         format!("{} {} {}", self.program, self.verb, self.input.display())
@@ -145,8 +199,7 @@ impl Renderer<'_> {
     /// Runs it, reports its messages, and returns its output.
     pub(crate) fn run(&self, report: Report) -> Result<Vec<u8>, LoadError> {
         let program = self.program;
-        let mut command = Command::new(program);
-        command.arg(self.verb).args(&self.arguments).stdin(Stdio::null());
+        let mut command = self.command(self.destination.map(Destination::capabilities));
         let output = command.output().map_err(|error| {
             LoadError::failed(format!("cannot run {program}"))
                 .with_cause(error)
@@ -167,6 +220,13 @@ impl Renderer<'_> {
             .with_hint(format!("correct what {program} names above, and run the command again")));
         }
         Ok(output.stdout)
+    }
+
+    fn command(&self, capabilities: Option<&Capabilities>) -> Command {
+        let mut command = Command::new(self.program);
+        let flags = capabilities.into_iter().flat_map(Capabilities::flags);
+        command.arg(self.verb).args(flags).args(&self.arguments).stdin(Stdio::null());
+        command
     }
 }
 

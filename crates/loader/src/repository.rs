@@ -12,8 +12,11 @@ use std::io::BufRead;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use netenf_client::Connection;
 use netenf_learn::wording::list_some;
+use netenf_objects::index::UncertainRelease;
 
+use crate::capabilities::Destination;
 use crate::error::LoadError;
 use crate::object_files::read_files;
 
@@ -22,23 +25,28 @@ mod chart;
 mod discovery;
 mod editable;
 mod environment;
+mod files;
 mod gitops;
 mod kustomization;
 mod part;
+mod policy_templates;
 mod reader;
+mod release;
 mod remote_chart;
 mod tree;
+mod values_from;
 mod variables;
 
 pub use editable::Editable;
 pub(crate) use part::{Manifest, Part};
+pub(crate) use release::Release;
 
 /// The flags for a folder that is a repository.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct RepositoryArgs {
     /// Render the kustomizations and charts in a folder, with kubectl and helm
     #[arg(long)]
-    pub(crate) render: bool,
+    pub render: bool,
     /// Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions
     #[arg(long)]
     fetch_charts: bool,
@@ -54,6 +62,9 @@ pub struct RepositoryArgs {
     /// Copies share it, so that each folder is rendered once.
     #[arg(skip)]
     opened: Arc<Mutex<BTreeMap<PathBuf, Arc<Repository>>>>,
+    /// The cluster that charts are rendered for.
+    #[arg(skip)]
+    pub(crate) destination: Arc<Destination>,
 }
 
 /// What a folder deploys.
@@ -73,6 +84,15 @@ impl RepositoryArgs {
     /// Whether one of the flags is set.
     pub fn is_given(&self) -> bool {
         self.render || self.fetch_charts || !self.exclude.is_empty() || self.environment.is_some()
+    }
+
+    /// Renders charts for `cluster`, and with the APIs that the files in `state` show. It must be
+    /// called before anything is rendered.
+    pub fn render_for(&self, cluster: Option<&Connection>, state: &[PathBuf]) {
+        self.destination.files.get_or_init(|| state.to_vec());
+        if let Some(cluster) = cluster {
+            self.destination.cluster.get_or_init(|| cluster.clone());
+        }
     }
 
     /// Whether no environment is asked for, or a folder that was read has it.
@@ -106,11 +126,22 @@ impl RepositoryArgs {
         }
         let tree = tree::Tree::scan(folder, &self.exclude, &self.texts)?;
         let fetcher = self.fetch_charts.then(|| remote_chart::Fetcher::new(&tree));
-        let found = discovery::discover(
-            &tree,
-            (self.render || self.fetch_charts, fetcher.as_ref()),
-            namespace.unwrap_or("default"),
-        )?;
+        let helm = chart::Helm::new(&tree, &self.destination);
+        let discover = |shared: &values_from::Shared| {
+            let helm = (self.render || self.fetch_charts).then_some(&helm);
+            discovery::discover(
+                &tree,
+                (helm, fetcher.as_ref()),
+                namespace.unwrap_or("default"),
+                shared,
+            )
+        };
+        let mut found = discover(&values_from::Shared::new())?;
+        // Only the environments show which ConfigMap of another part a release gets.
+        let shared = values_from::of_other_parts(&found.parts);
+        if !shared.is_empty() {
+            found = discover(&shared)?;
+        }
         let discovery::Found { parts, is_plain, mut notes } = found;
         let environments = environment::group(&parts);
         notes.extend(without_workloads(&parts, &environments));
@@ -157,7 +188,8 @@ impl Repository {
         let note = (!unseen.is_empty())
             .then(|| format!("not rendered, so the result may differ: {}", list_some(unseen, 5)));
         let of_parts: BTreeSet<_> = parts.iter().flat_map(|part| &part.notes).collect();
-        self.notes.iter().chain(of_parts).cloned().chain(note).collect()
+        let uncertain = parts.iter().flat_map(|part| &part.uncertain).map(UncertainRelease::note);
+        self.notes.iter().chain(of_parts).cloned().chain(note).chain(uncertain).collect()
     }
 
     /// The manifests of `parts`. Loose files are in the order of their paths.

@@ -1,12 +1,14 @@
 //! The flags that describe a cluster, which all commands with `--cluster-state` share.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
 use clap::ArgGroup;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netenf_objects::Plugin;
 
 use crate::renderer::RenderArgs;
+use crate::{LoadError, Manifests, Report};
 
 /// The objects of a cluster, and what they may not show.
 #[derive(Debug, Clone, Default, clap::Args)]
@@ -23,6 +25,9 @@ pub struct StateArgs {
     /// DNS domain of the cluster; by default cluster.local
     #[arg(long, value_name = "DOMAIN")]
     pub cluster_domain: Option<String>,
+    /// The manifests of a release.
+    #[arg(skip)]
+    pub manifests: Option<Arc<Manifests>>,
 }
 
 /// Parses the value of `--enforcer`.
@@ -42,9 +47,23 @@ impl StateArgs {
         if flag.get_id() == "cluster_state" { flag.short('f').alias("filename") } else { flag }
     }
 
+    /// Reads `files`, the kustomization and the chart as [`Self::manifests`].
+    pub fn read_manifests(
+        &mut self,
+        files: &[PathBuf],
+        namespace: &str,
+        report: Report,
+    ) -> Result<(), LoadError> {
+        if !files.is_empty() || !self.rendered.is_empty() {
+            let rendered = std::mem::take(&mut self.rendered);
+            self.manifests = Some(Manifests::read(files, &rendered, namespace, report)?.into());
+        }
+        Ok(())
+    }
+
     /// Whether files, a kustomization or a chart are named.
     pub fn has_files(&self) -> bool {
-        !self.cluster_state.is_empty() || !self.rendered.is_empty()
+        !self.cluster_state.is_empty() || !self.rendered.is_empty() || self.manifests.is_some()
     }
 
     /// The flags besides `--cluster-state`, for a suggested command.
@@ -52,6 +71,7 @@ impl StateArgs {
         let enforcer = self.enforcer.map(|plugin| format!("--enforcer={}", plugin.name));
         let domain =
             self.cluster_domain.as_ref().map(|domain| format!("--cluster-domain={domain}"));
-        self.rendered.flags().into_iter().chain(enforcer).chain(domain).collect()
+        let manifests = self.manifests.iter().flat_map(|manifests| manifests.flags.clone());
+        self.rendered.flags().into_iter().chain(manifests).chain(enforcer).chain(domain).collect()
     }
 }

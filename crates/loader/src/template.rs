@@ -4,6 +4,8 @@ use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use netenf_objects::object::from_yaml;
+use netenf_proposals::text::shell_word;
 use serde_json::Value;
 
 use crate::error::LoadError;
@@ -64,7 +66,7 @@ pub fn require_rendered(path: &Path, flag: Option<&str>) -> Result<(), LoadError
 
 /// The error of [`require_rendered`].
 pub(crate) fn needs_rendering(template: Template, folder: &Path, flag: Option<&str>) -> LoadError {
-    let shown = folder.display();
+    let shown = shell_word(&folder.to_string_lossy());
     let (what, own_flags, program) = match template {
         Template::Chart => {
             ("a Helm chart", format!("--chart {shown} --release NAME"), "helm template")
@@ -75,7 +77,7 @@ pub(crate) fn needs_rendering(template: Template, folder: &Path, flag: Option<&s
             "kubectl kustomize",
         ),
     };
-    LoadError::usage(format!("{shown} is {what}")).with_hint(match flag {
+    LoadError::usage(format!("{} is {what}", folder.display())).with_hint(match flag {
         None => format!("use {own_flags}, or pass the output of {program} {shown} to -f -"),
         Some(flag) => format!("pass the output of {program} {shown} to {flag} -"),
     })
@@ -113,7 +115,7 @@ pub(crate) fn write_file(path: &Path, content: impl AsRef<[u8]>) -> Result<(), S
 /// Whether it only lists files in its folder or below.
 fn is_plain_kustomization(file: &Path, folder: &Path) -> bool {
     let Ok(bytes) = std::fs::read(file) else { return true };
-    let Ok(Value::Object(fields)) = serde_saphyr::from_str(&String::from_utf8_lossy(&bytes)) else {
+    let Ok(Value::Object(fields)) = from_yaml(&String::from_utf8_lossy(&bytes)) else {
         return false;
     };
     let is_below = |resource: &Value| {

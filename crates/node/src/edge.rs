@@ -7,7 +7,7 @@ use netenf_learn::Timestamp;
 use netenf_learn::classify::FIRST_CLIENT_PORT;
 use netenf_policy::{Direction, PolicyObject, Tier};
 
-use crate::conntrack::entry::{AddressPort, ConntrackEntry, TCP, UDP};
+use crate::conntrack::entry::{AddressPort, ConntrackEntry, Key, TCP, UDP};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(crate) struct NodeEdge {
@@ -19,10 +19,21 @@ pub(crate) struct NodeEdge {
     /// Set only if the server may have opened the connection.
     pub(crate) client_port: Option<u16>,
     pub(crate) zone: u16,
-    /// The side whose policies denied the connections, if the enforcer dropped them.
-    pub(crate) denied: Option<Direction>,
+    pub(crate) verdict: Verdict,
     /// Not reported. It is last, so that edges that differ only in it are sorted together.
     pub(crate) is_masqueraded: bool,
+}
+
+/// What the node did with the connections of an edge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Verdict {
+    Passed,
+    /// The enforcer dropped them, by the policies of this side.
+    Denied(Direction),
+    /// Something else dropped or rejected them.
+    Stopped,
+    /// Only their closed sockets were seen, so it is unknown whether they would still pass.
+    Closed,
 }
 
 /// What became of an attempt to connect.
@@ -51,6 +62,8 @@ pub(crate) struct Totals {
     pub(crate) last: Timestamp,
     /// The last known packet. It is before `first` if the connections were counted later.
     pub(crate) active: Timestamp,
+    /// When the last began whose handshake is known to have succeeded.
+    pub(crate) opened: Option<Timestamp>,
     /// The names under which the client looked up the server.
     pub(crate) names: Box<[Arc<str>]>,
     /// The policy that last denied one of them; `None` also if several did together.
@@ -71,12 +84,21 @@ pub(crate) struct Denier {
 impl NodeEdge {
     /// The edge of a connection; `None` on the loopback interface, where no pod is involved.
     pub(crate) fn of(entry: &ConntrackEntry) -> Option<Self> {
-        let ConntrackEntry { key, server, .. } = *entry;
+        let edge = Self::new(entry.key, entry.server, entry.has_handshake)?;
+        Some(Self { is_masqueraded: entry.is_masqueraded, ..edge })
+    }
+
+    /// The same for a first packet that did not get through.
+    pub(crate) fn stopped(key: Key) -> Option<Self> {
+        Some(Self { verdict: Verdict::Stopped, ..Self::new(key, key.called, true)? })
+    }
+
+    fn new(key: Key, server: AddressPort, has_handshake: bool) -> Option<Self> {
         let service = (key.called != server).then_some(key.called);
         // The kernel takes any packet that it has no entry for as the first one. That may be the
         // middle of a TCP connection, or a late answer to a client's UDP port.
         let may_be_reversed = match key.protocol {
-            TCP => !entry.has_handshake,
+            TCP => !has_handshake,
             UDP => key.client.1 < FIRST_CLIENT_PORT && server.1 >= FIRST_CLIENT_PORT,
             _ => false,
         };
@@ -87,8 +109,8 @@ impl NodeEdge {
             service,
             client_port: (may_be_reversed && service.is_none()).then_some(key.client.1),
             zone: key.zone,
-            denied: None,
-            is_masqueraded: entry.is_masqueraded,
+            verdict: Verdict::Passed,
+            is_masqueraded: false,
         })
     }
 }
@@ -105,6 +127,7 @@ impl Totals {
             first: time,
             last: time,
             active: time,
+            opened: None,
             names: Box::default(),
             denied_by: None,
         }
@@ -134,6 +157,7 @@ impl Totals {
         self.first = self.first.min(other.first);
         self.last = self.last.max(other.last);
         self.active = self.active.max(other.active);
+        self.opened = self.opened.max(other.opened);
         self.denied_by.clone_from(&other.denied_by);
         if !other.names.is_empty() {
             self.names.clone_from(&other.names);

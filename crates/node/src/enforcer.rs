@@ -49,7 +49,6 @@ mod held_packets;
 mod mark;
 mod metrics;
 mod name_rules;
-mod nftables;
 mod queue;
 mod queue_plan;
 mod ruleset;
@@ -345,7 +344,8 @@ impl Enforcer {
     }
 
     fn check_offloading(&mut self) {
-        let found = nftables::find_offloading_table().filter(|_| self.shared.config.is_strict);
+        let found =
+            crate::nftables::find_offloading_table().filter(|_| self.shared.config.is_strict);
         if found.is_some() && found != self.offloading_table {
             tracing::warn!(
                 table = found,

@@ -42,11 +42,15 @@ pub(crate) fn check_events() -> Result<(), Problem> {
 
 /// Finds a way on which pods connect without connection tracking.
 pub(crate) fn find_bypass() -> Result<Option<Problem>, Problem> {
-    let exists = |interface: &str| Path::new("/proc/sys/net/ipv4/conf").join(interface).exists();
-    match EBPF_PLUGINS.into_iter().find(|(interface, _)| exists(interface)) {
-        Some((_, plugin)) => Ok(Some(Problem::Ebpf(plugin))),
+    match find_plugin(&EBPF_PLUGINS) {
+        Some(plugin) => Ok(Some(Problem::Ebpf(plugin))),
         None => bridge::find_untracked().map_err(|error| Problem::Kernel(error.to_string())),
     }
+}
+
+/// Finds a program that drops packets before netfilter sees them.
+pub(crate) fn find_other_filter() -> Option<&'static str> {
+    find_plugin(&EBPF_PLUGINS).or_else(|| find_plugin(&[("ovs-system", "Open vSwitch")]))
 }
 
 /// Whether pods reach a server on the node at this address. With IPVS, the node has those of all
@@ -102,6 +106,11 @@ impl Timeouts {
         };
         Duration::from_secs(full.saturating_sub(remaining).into())
     }
+}
+
+fn find_plugin(by_interface: &[(&str, &'static str)]) -> Option<&'static str> {
+    let exists = |interface: &str| Path::new("/proc/sys/net/ipv4/conf").join(interface).exists();
+    by_interface.iter().find(|(interface, _)| exists(interface)).map(|(_, plugin)| *plugin)
 }
 
 /// A number below `/proc/sys/net`; `None` if its module is not loaded.

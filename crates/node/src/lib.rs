@@ -1,11 +1,12 @@
 //! Observes the connections of a Linux node, and enforces policies on them.
 //!
-//! The [`Observer`] reads what the kernel's connection tracking announces, and changes no rule and
-//! no setting. Only the [`enforcer`] adds rules. Beside another source of flows, the
+//! The [`Observer`] reads what the kernel's connection tracking announces. To see drops too, it
+//! adds rules that only watch. Only those of the [`enforcer`] decide. Beside another source of flows, the
 //! [`SocketLister`] runs instead of both.
 //!
 //! ```text
 //! conntrack events and table ──► tracker ──► Window of edges ──► Outbox ──► controller or file
+//! attempts that were dropped ──────────────┤
 //! DNS answers ──────────────────► names ───────┘
 //! ```
 //!
@@ -14,12 +15,14 @@
 
 mod conntrack;
 mod dns;
+mod drops;
 mod edge;
 pub mod enforcer;
 mod generations;
 mod host;
 mod local_pods;
 mod netlink;
+mod nftables;
 mod observer;
 mod outbox;
 mod problem;

@@ -5,6 +5,7 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::IpAddr;
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant, SystemTime};
 
@@ -13,6 +14,7 @@ use tokio::sync::watch;
 
 use crate::conntrack::entry::Key;
 use crate::dns::{Capture, Names};
+use crate::drops::DropWatcher;
 use crate::enforcer::Denials;
 use crate::host;
 use crate::outbox::Outbox;
@@ -48,6 +50,8 @@ pub struct Config {
     pub resolvers: Vec<IpAddr>,
     /// The DNS server that pods ask first. It is reported if this node has its address.
     pub first_resolver: Option<IpAddr>,
+    /// Whether it adds the rules that show dropped connections.
+    pub reports_drops: bool,
 }
 
 /// Turns the connections of this network namespace into reports.
@@ -57,6 +61,7 @@ pub struct Observer {
     denials: Denials,
     subscription: Option<Subscription>,
     capture: Option<Capture>,
+    drops: Option<DropWatcher>,
     names: Names,
     /// DNS answers that were lost in this window.
     lost_answers: u64,
@@ -91,6 +96,7 @@ impl Observer {
             capture: capture.transpose()?,
             names,
             lost_answers: 0,
+            drops: config.reports_drops.then(DropWatcher::default),
             tracker: Tracker::new(config.max_edges),
             window_start: round_down(now(), config.interval),
             delayed: VecDeque::new(),
@@ -118,6 +124,7 @@ impl Observer {
         }
         let now = now();
         self.step(now);
+        self.read_drops(now);
         self.tracker.expire_all(now, &mut is_answered(self.subscription.as_mut()));
         self.close_window(now);
         self.delayed.drain(..).for_each(|(_, window)| self.outbox.push(window));
@@ -161,6 +168,7 @@ impl Observer {
     fn check(&mut self, now: Timestamp) {
         self.next_check = Instant::now() + CHECK_INTERVAL;
         self.find_resolver();
+        self.read_drops(now);
         let subscribed = match self.subscription.take() {
             Some(subscription) => host::check_events().map(|()| subscription),
             None => Subscription::start(self.config.open_interval, &mut self.tracker, now)
@@ -171,6 +179,14 @@ impl Observer {
             host::find_bypass()
         });
         self.set_problem(problem.unwrap_or_else(Some));
+    }
+
+    fn read_drops(&mut self, now: Timestamp) {
+        if let Some(drops) = &mut self.drops {
+            self.outbox
+                .sees_drops
+                .store(drops.update(&mut self.tracker.table, now), Ordering::Relaxed);
+        }
     }
 
     fn find_resolver(&mut self) {

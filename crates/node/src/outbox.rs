@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, RandomState};
 use std::net::IpAddr;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use netenf_flows::node::{MAX_REPORT_EDGES, ReportQueue};
@@ -30,6 +31,8 @@ pub struct Outbox {
     received: watch::Sender<BTreeMap<String, PodAddresses>>,
     /// The DNS server of pods, once it was found on this node. A cache that restarts is still needed.
     pub(crate) local_resolver: Arc<OnceLock<IpAddr>>,
+    /// Whether the drops of other packet filters are reported.
+    pub(crate) sees_drops: Arc<AtomicBool>,
     node: Arc<str>,
     run: u64,
 }
@@ -55,6 +58,7 @@ impl Outbox {
             state: watch::Sender::default(),
             received: watch::Sender::default(),
             local_resolver: Arc::default(),
+            sees_drops: Arc::default(),
             node: node.into(),
             run,
         }
@@ -103,6 +107,7 @@ impl Outbox {
             node,
             run,
             local_resolver,
+            sees_drops: self.sees_drops.load(Ordering::Relaxed),
             version: env!("CARGO_PKG_VERSION").to_owned(),
             ..report
         }

@@ -7,7 +7,7 @@ use netenf_policy::{Direction, Tier};
 use netenf_proto::netenf::v1;
 
 use crate::conntrack::entry::{ICMPV6, SCTP, TCP, UDP, has_ports};
-use crate::edge::{Denier, NodeEdge, Outcome, Totals};
+use crate::edge::{Denier, NodeEdge, Outcome, Totals, Verdict};
 use crate::window::{Loss, Window};
 
 const ICMP: u8 = 1;
@@ -41,11 +41,13 @@ fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
         names: totals.names.iter().map(ToString::to_string).collect(),
         ..v1::Peer::default()
     };
-    let (direction, verdict) = match edge.denied {
+    let (direction, verdict) = match edge.verdict {
         // The kernel creates an entry only after the node's rules have passed the packet.
-        None => (v1::Direction::Unspecified, v1::Verdict::Allow),
-        Some(Direction::Ingress) => (v1::Direction::Ingress, v1::Verdict::Deny),
-        Some(Direction::Egress) => (v1::Direction::Egress, v1::Verdict::Deny),
+        Verdict::Passed => (v1::Direction::Unspecified, v1::Verdict::Allow),
+        Verdict::Stopped => (v1::Direction::Unspecified, v1::Verdict::Deny),
+        Verdict::Closed => (v1::Direction::Unspecified, v1::Verdict::Unspecified),
+        Verdict::Denied(Direction::Ingress) => (v1::Direction::Ingress, v1::Verdict::Deny),
+        Verdict::Denied(Direction::Egress) => (v1::Direction::Egress, v1::Verdict::Deny),
     };
     v1::EdgeReport {
         edge: Some(v1::Edge {
@@ -61,8 +63,10 @@ fn edge_report(edge: &NodeEdge, totals: &Totals) -> v1::EdgeReport {
         first_seen: Some(protobuf_timestamp(totals.first)),
         last_seen: Some(protobuf_timestamp(totals.last)),
         idle_since: (totals.active < totals.first).then(|| protobuf_timestamp(totals.active)),
+        last_opened: totals.opened.map(protobuf_timestamp),
         verdict: verdict.into(),
-        decision: edge.denied.map(|_| denial(totals.denied_by.as_deref())),
+        decision: matches!(edge.verdict, Verdict::Denied(_))
+            .then(|| denial(totals.denied_by.as_deref())),
         service_address: edge
             .service
             .map(|it| SocketAddr::from(it).to_string())

@@ -17,7 +17,7 @@ use nix::errno::Errno;
 use nix::time::ClockId;
 
 use crate::conntrack::entry::TCP;
-use crate::edge::{Merge, Outcome, Totals};
+use crate::edge::{Merge, Outcome, Totals, Verdict};
 use crate::observer::Config;
 use crate::outbox::Outbox;
 use crate::window::{EdgeTable, Loss, Window};
@@ -31,7 +31,8 @@ const MAX_SOCKETS: usize = 400_000;
 /// For each pod, the kernel walks through the sockets of the whole node.
 const PAUSE_FACTOR: u32 = 125;
 
-/// Reports the connections that are open in two passes in a row.
+/// Reports the connections that are open in two passes in a row, and the calls that have just closed
+/// or get no answer.
 pub struct SocketLister {
     proc: PathBuf,
     max_edges: usize,
@@ -84,8 +85,19 @@ impl SocketLister {
     fn list(&mut self, now: Timestamp) -> Window {
         let (mut edges, earlier) =
             (EdgeTable::new(self.max_edges), std::mem::take(&mut self.known));
+        // These only add addresses to flows, so the list is complete without them.
+        let mut brief = EdgeTable::new(self.max_edges);
         let result = for_each_namespace(&self.proc, |folder| {
             for (edge, client_port) in table::connections(folder)? {
+                if edge.verdict != Verdict::Passed {
+                    let outcome = if edge.verdict == Verdict::Closed {
+                        Outcome::Answered
+                    } else {
+                        Outcome::Unanswered
+                    };
+                    brief.add(edge, Totals::one(outcome, now), Merge::Sum);
+                    continue;
+                }
                 if self.known.len() >= MAX_SOCKETS {
                     return Err(table::too_many());
                 }
@@ -105,6 +117,14 @@ impl SocketLister {
         if let Some(count) = window.losses.remove(&Loss::Edges) {
             window.problem = format!("{count} open connections are not listed; raise --max-edges");
         }
+        let Window { edges: mut brief, losses, .. } = brief.close(now, now, String::new());
+        let room = self.max_edges.saturating_sub(window.edges.len()).min(brief.len());
+        let cut = brief.drain(room..).map(|(_, totals)| totals.connections());
+        if let count @ 1.. = cut.chain(losses.into_values()).sum::<u64>() {
+            tracing::warn!(count, "short connections may lack their addresses; raise --max-edges");
+        }
+        window.edges.extend(brief);
+        window.edges.sort_unstable_by_key(|(edge, _)| *edge);
         window
     }
 }

@@ -30,6 +30,8 @@ struct Attempt {
     key: Key,
     edge: NodeEdge,
     start: Timestamp,
+    /// Whether it began with a SYN, so that an answer shows that policies let new connections pass.
+    has_handshake: bool,
 }
 
 // === impl Tracker ===
@@ -61,7 +63,7 @@ impl Tracker {
         if let Some(attempt) = earlier {
             attempt.decide(table, now, is_answered);
         }
-        let attempt = Attempt { key, edge, start: now };
+        let attempt = Attempt { key, edge, start: now, has_handshake: entry.has_handshake };
         if !has_ports(key.protocol) {
             attempt.count(Outcome::Unanswered, table, now);
         } else if table.is_answered(&edge) {
@@ -76,9 +78,8 @@ impl Tracker {
     pub(crate) fn look_up_new(&mut self, now: Timestamp, is_answered: IsAnswered<'_>) {
         for key in self.new.drain(..) {
             let Some(&attempt) = self.waiting.get(&key) else { continue };
-            if self.table.is_answered(&attempt.edge) || is_answered(&key) {
+            if attempt.count_if_answered(&mut self.table, now, is_answered) {
                 self.waiting.remove(&key);
-                attempt.count(Outcome::Answered, &mut self.table, now);
             }
         }
     }
@@ -114,17 +115,35 @@ impl Tracker {
 
 impl Attempt {
     fn decide(self, table: &mut EdgeTable, now: Timestamp, is_answered: IsAnswered<'_>) {
-        let works = table.is_answered(&self.edge) || is_answered(&self.key);
-        self.count(if works { Outcome::Answered } else { Outcome::Unanswered }, table, now);
+        if !self.count_if_answered(table, now, is_answered) {
+            self.count(Outcome::Unanswered, table, now);
+        }
+    }
+
+    fn count_if_answered(
+        self,
+        table: &mut EdgeTable,
+        now: Timestamp,
+        is_answered: IsAnswered<'_>,
+    ) -> bool {
+        let mut totals = self.totals(Outcome::Answered, now);
+        if !table.is_answered(&self.edge) {
+            if !is_answered(&self.key) {
+                return false;
+            }
+            totals.opened = self.has_handshake.then_some(self.start);
+        }
+        table.add(self.edge, totals, Merge::Sum);
+        true
+    }
+
+    fn count(self, outcome: Outcome, table: &mut EdgeTable, now: Timestamp) {
+        table.add(self.edge, self.totals(outcome, now), Merge::Sum);
     }
 
     /// The pod may be gone by now, so its address is that of the start.
-    fn count(self, outcome: Outcome, table: &mut EdgeTable, now: Timestamp) {
-        table.add(
-            self.edge,
-            Totals { active: self.start, ..Totals::one(outcome, now) },
-            Merge::Sum,
-        );
+    fn totals(self, outcome: Outcome, now: Timestamp) -> Totals {
+        Totals { active: self.start, ..Totals::one(outcome, now) }
     }
 }
 

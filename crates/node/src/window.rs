@@ -13,6 +13,9 @@ use crate::edge::{Merge, NodeEdge, Outcome, Totals};
 pub(crate) enum Loss {
     Events,
     Edges,
+    Drops,
+    /// The number is unknown.
+    UnwatchedDrops,
     /// The number is unknown.
     Unobserved,
 }
@@ -45,6 +48,10 @@ impl Loss {
         match self {
             Self::Events => "conntrack events that were not read",
             Self::Edges => "connections over --max-edges",
+            Self::Drops => "dropped connections that the kernel had no room to list",
+            Self::UnwatchedDrops => {
+                "dropped connections while the table netenf-drops was missing or not read"
+            }
             Self::Unobserved => "connections during a problem; see the node agent's log",
         }
     }
@@ -82,6 +89,10 @@ impl EdgeTable {
         if count > 0 {
             *self.losses.entry(loss).or_default() += count;
         }
+    }
+
+    pub(crate) fn add_unknown_loss(&mut self, loss: Loss) {
+        self.losses.entry(loss).or_default();
     }
 
     /// Moves all edges and losses to `other`.
@@ -132,7 +143,7 @@ impl Window {
             if last.as_ref().is_some_and(|(_, earlier): &(_, String)| {
                 !earlier.is_empty() && *earlier != problem
             }) {
-                table.losses.insert(Loss::Unobserved, 0);
+                table.add_unknown_loss(Loss::Unobserved);
             }
             last = Some((end, problem));
             for (edge, totals) in edges {

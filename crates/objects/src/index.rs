@@ -64,6 +64,7 @@ mod service;
 mod service_endpoint;
 mod small_set;
 mod socket;
+mod uncertain_release;
 mod workload;
 
 pub use application::without_promoted;
@@ -75,12 +76,14 @@ pub use engine_feed::{EngineFeed, ModelChange};
 use istio::IstioObjects;
 pub use native_policy::is_written_by_us;
 pub use platform::Served;
+pub use pod_traits::ServedPort;
 use probe::ProbePorts;
 use proxy_annotations::ProxyAnnotations;
 pub use rollout::Deployed;
 pub use route::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use service_endpoint::{EndpointState, ServiceEndpoint};
 use small_set::SmallSet;
+pub use uncertain_release::UncertainRelease;
 
 /// The namespace of objects that have none set.
 const DEFAULT_NAMESPACE: &str = "default";
@@ -153,6 +156,7 @@ pub struct Index {
     languages: languages::Languages,
     /// Policies that decide about connections and are not evaluated, by their objects.
     unsupported_policies: BTreeMap<(Kind, ObjectKey), UnsupportedPolicy>,
+    uncertain_releases: BTreeMap<netenf_policy::PolicyObject, UncertainRelease>,
 }
 
 /// Why an address belongs to a node, the most certain reason first.
@@ -441,7 +445,9 @@ fn has_more_than_policies(objects: &BTreeSet<KindAndName>) -> bool {
 
 fn key(metadata: &ObjectMeta) -> ObjectKey {
     let namespace = metadata.namespace.as_deref().unwrap_or(DEFAULT_NAMESPACE);
-    (namespace.into(), metadata.name.as_deref().unwrap_or_default().into())
+    // The manifest of a hook may have only the start of its name.
+    let prefix = metadata.generate_name.as_deref().map(|prefix| prefix.trim_end_matches('-'));
+    (namespace.into(), metadata.name.as_deref().or(prefix).unwrap_or_default().into())
 }
 
 fn controller(metadata: &ObjectMeta) -> Option<&OwnerReference> {

@@ -118,7 +118,7 @@ pub(crate) fn mesh_config(object: &Object) -> Option<MeshConfig> {
     if name != "istio" && !name.starts_with("istio-") {
         return None;
     }
-    let mesh: Value = serde_saphyr::from_str(text("/data/mesh")?).ok()?;
+    let mesh: Value = crate::object::from_yaml(text("/data/mesh")?).ok()?;
     let field = |name: &str, default| {
         mesh[name].as_str().filter(|value| !value.is_empty()).unwrap_or(default).to_owned()
     };

@@ -19,6 +19,8 @@ pub struct Plugin {
     pub has_port_ranges: bool,
     /// Whether it enforces rules for SCTP.
     pub has_sctp: bool,
+    /// Whether it drops packets in netfilter, where node agents see that.
+    pub uses_netfilter: bool,
     /// Whether an `ipBlock` matches the addresses of nodes and pods.
     pub blocks_match_nodes: bool,
     /// Whether policies apply when a Service sends a pod's connection back to that pod; `None` if
@@ -95,7 +97,7 @@ const NO_DEVIATION: Compat = Compat { service_ports: false, node_probes: false }
 impl Plugin {
     /// All known plugins, sorted by name, and [`Self::OTHER`].
     pub(crate) const ALL: [Self; 15] = [
-        Self::standard("antrea", "Antrea", &["antrea-agent"]),
+        Self { uses_netfilter: false, ..Self::standard("antrea", "Antrea", &["antrea-agent"]) },
         Self::AWS_VPC_CNI,
         Self::standard("azure-npm", "Azure Network Policy Manager", &["azure-npm"]),
         Self::CALICO,
@@ -107,7 +109,10 @@ impl Plugin {
         Self::KUBE_NETWORK_POLICIES,
         Self::KUBE_ROUTER,
         Self::NODE_AGENT,
-        Self::standard("ovn-kubernetes", "OVN-Kubernetes", &["ovnkube", "ovnkube-node"]),
+        Self {
+            uses_netfilter: false,
+            ..Self::standard("ovn-kubernetes", "OVN-Kubernetes", &["ovnkube", "ovnkube-node"])
+        },
         Self::WEAVE,
         Self::OTHER,
     ];
@@ -118,6 +123,7 @@ impl Plugin {
     /// The Amazon VPC CNI.
     pub const AWS_VPC_CNI: Self = Self {
         max_ports: Some(24),
+        uses_netfilter: false,
         covered_pods: CoveredPods::Owned,
         compat: Compat { service_ports: true, ..NO_DEVIATION },
         ..Self::standard("aws-vpc-cni", "Amazon VPC CNI", &["aws-node"])
@@ -150,6 +156,7 @@ impl Plugin {
         language: Language::Cilium,
         has_sctp: false,
         blocks_match_nodes: false,
+        uses_netfilter: false,
         open_connections: Some(OpenConnections::Unreported),
         restricts_hairpin: Some(false),
         ..Self::standard("cilium", "Cilium", &["cilium"])
@@ -220,6 +227,7 @@ impl Plugin {
             language: Language::NetworkPolicy,
             has_port_ranges: true,
             has_sctp: true,
+            uses_netfilter: true,
             blocks_match_nodes: true,
             restricts_hairpin: None,
             open_connections: None,

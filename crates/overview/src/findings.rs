@@ -15,6 +15,7 @@ use crate::rule::WrittenRule;
 use crate::traffic::Traffic;
 
 mod breadth;
+mod default_deny;
 mod denied;
 mod egress;
 mod enforcement;
@@ -54,6 +55,7 @@ pub(crate) fn find<'a>(
     let mut audit = Audit { cluster, traffic, findings, notes, explained, misnumbered };
     unexpected_denials::check(&mut audit);
     enforcement::check(&mut audit);
+    default_deny::check(&mut audit);
     breadth::check(&mut audit);
     selectors::check(&mut audit);
     identities::check(&mut audit);
@@ -198,8 +200,12 @@ impl<'a> Audit<'a> {
         }
     }
 
-    /// Removes the findings that depend on a policy with a variable.
+    /// Removes the findings that depend on a policy with a variable, or of an uncertain release.
     fn remove_unproven(&mut self) {
+        let uncertain =
+            self.cluster.index.uncertain_releases().flat_map(|release| &release.policies);
+        let uncertain: BTreeSet<ObjectName> = uncertain.map(ObjectName::from).collect();
+        self.findings.retain(|finding| !uncertain.contains(&finding.object));
         let input = self.cluster.input;
         let unknown = input.sources.iter().filter(|(_, source)| source.has_variable);
         let unknown: BTreeSet<ObjectName> = unknown.map(|(object, _)| object.into()).collect();

@@ -44,6 +44,8 @@ pub struct Input<'a> {
     pub usage: Option<netenf_analysis::unused::Usage<'a>>,
     /// Reported denials. Those by policies of others have the reason `DeniedByPolicy`.
     pub denials: &'a [Violation],
+    /// Names a connection that succeeded, although a policy denies it.
+    pub unenforced: Option<&'a str>,
     /// The connections that the objects declare.
     pub declared: &'a [DeclaredConnection],
     /// Those of which too little is known for a verdict.

@@ -109,6 +109,9 @@ pub(crate) fn are_protected(cluster: &Cluster<'_>, policy: &Policy) -> bool {
 fn count(postures: impl Iterator<Item = Posture>) -> Counts {
     let mut counts = Counts::default();
     for posture in postures {
+        if posture == Posture::Unknown {
+            *counts.unknown.get_or_insert(0) += 1;
+        }
         match posture {
             Posture::Protected => counts.protected += 1,
             Posture::Monitored => counts.monitored += 1,
@@ -145,7 +148,9 @@ fn next_step(
         command(verb, &words, &[&input.store_flags, &state])
     };
     let is_selected = || {
-        cluster.reach.policies_of(direction, &member.pods[0]).any(|policy| policy.tier.isolates())
+        cluster.reach.policies_of(direction, &member.pods[0]).any(|policy| {
+            policy.tier.isolates() || (posture == Posture::Unknown && policy.object.is_release())
+        })
     };
     let is_open_by_policies = match resource.map(|found| found.mode()) {
         Some(Some(Mode::Protect)) | None => is_selected(),
@@ -186,7 +191,8 @@ fn next_step(
         },
         Some((Some(Mode::Protect), _)) | None if is_open_by_policies => {
             let command = explain_command(cluster, member);
-            (WITHOUT_PROPOSAL + 1, format!("{side} has policies that leave it open"), command)
+            let verb = if posture == Posture::Unknown { "may leave" } else { "leave" };
+            (WITHOUT_PROPOSAL + 1, format!("{side} has policies that {verb} it open"), command)
         }
         Some((Some(Mode::Protect), _)) | None => {
             let mut flags = input.object_flags(Some("-f"));

@@ -95,6 +95,9 @@ pub struct Counts {
     pub monitored: usize,
     /// The others, including those on the host's network and those of which it is unknown.
     pub open: usize,
+    /// Those among the open ones of which it is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unknown: Option<usize>,
 }
 
 /// What to do next about a workload.
@@ -338,8 +341,13 @@ impl std::fmt::Display for Window {
 /// Writes the counts that are not zero, such as `2 protected, 1 open`.
 impl std::fmt::Display for Counts {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let all =
-            [(self.protected, "protected"), (self.monitored, "monitored"), (self.open, "open")];
+        let unknown = self.unknown.unwrap_or(0);
+        let all = [
+            (self.protected, "protected"),
+            (self.monitored, "monitored"),
+            (self.open - unknown, "open"),
+            (unknown, "unknown"),
+        ];
         let parts = all
             .iter()
             .filter(|(count, _)| *count > 0)

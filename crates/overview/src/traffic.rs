@@ -299,6 +299,7 @@ fn declared_edge(
             EndpointPattern::Pod { .. }
             | EndpointPattern::Namespace(_)
             | EndpointPattern::Node(_)
+            | EndpointPattern::IngressProxy
             | EndpointPattern::AnyNode => return None,
         })
     };

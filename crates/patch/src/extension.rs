@@ -6,6 +6,9 @@ use serde_json::{Value, json};
 
 use crate::rule::{Kind, leave_out_namespace, without_source};
 
+/// The JSON pointer from a rule of Cilium to the names that its DNS proxy passes.
+const LOOKUPS: &str = "/toPorts/0/rules/dns";
+
 /// Items for a list.
 pub(crate) struct Addition {
     /// The JSON pointer (RFC 6901) from the spec to the list.
@@ -20,7 +23,8 @@ struct PlainRule<'a> {
     ports: &'a [Value],
 }
 
-/// The additions to `spec` of which each allows exactly `rule`, the smallest first.
+/// The additions to `spec` of which each allows exactly `rule`, the smallest first; none if it has
+/// the rule.
 pub(crate) fn additions(kind: Kind, spec: &Value, rule: &MissingRule) -> Vec<Addition> {
     let (list, written) = (rule.direction.name(), kind.rule(rule));
     let ports_path = if kind == Kind::NetworkPolicy { "ports" } else { "toPorts/0/ports" };
@@ -30,6 +34,10 @@ pub(crate) fn additions(kind: Kind, spec: &Value, rule: &MissingRule) -> Vec<Add
         if kind != Kind::CiliumClusterwide {
             leave_out_namespace(&mut known, rule.direction, &rule.subject.namespace);
         }
+        if let Some(names) = added_lookups(&known, &written) {
+            additions
+                .insert(0, Addition { list: format!("/{list}/{position}{LOOKUPS}"), items: names });
+        }
         let (Some(known), Some(new)) = (PlainRule::parse(&known), PlainRule::parse(&written))
         else {
             continue;
@@ -37,17 +45,36 @@ pub(crate) fn additions(kind: Kind, spec: &Value, rule: &MissingRule) -> Vec<Add
         if known.peers_field != new.peers_field {
             continue;
         }
+        if includes(&normal_peers(known.peers), &normal_peers(new.peers))
+            && includes(&known.normal_ports(kind), &new.normal_ports(kind))
+        {
+            return Vec::new();
+        }
         let has_room = known.ports.len() + new.ports.len() <= MAX_PORTS_PER_RULE;
-        if has_room && known.normal_peers() == new.normal_peers() {
+        if has_room && normal_peers(known.peers) == normal_peers(new.peers) {
             let list = format!("/{list}/{position}/{ports_path}");
             additions.insert(0, Addition { list, items: new.ports.to_vec() });
         } else if known.normal_ports(kind) == new.normal_ports(kind) {
             let list = format!("/{list}/{position}/{}", new.peers_field);
-            additions.push(Addition { list, items: new.peers.to_vec() });
+            let items =
+                new.peers.iter().filter(|peer| !known.peers.contains(peer)).cloned().collect();
+            additions.push(Addition { list, items });
         }
     }
     additions.push(Addition { list: format!("/{list}"), items: vec![written] });
     additions
+}
+
+/// The names of the DNS rule `new`, if `known` has a list of names for the same servers.
+fn added_lookups(known: &Value, new: &Value) -> Option<Vec<Value>> {
+    let servers = |rule: &Value| Some(normal_peers(rule["toEndpoints"].as_array()?));
+    let is_alike =
+        !known.pointer(LOOKUPS)?.as_array()?.is_empty() && servers(known)? == servers(new)?;
+    new.pointer(LOOKUPS)?.as_array().filter(|_| is_alike).cloned()
+}
+
+fn includes(all: &[Value], some: &[Value]) -> bool {
+    some.iter().all(|item| all.contains(item))
 }
 
 impl<'a> PlainRule<'a> {
@@ -66,19 +93,6 @@ impl<'a> PlainRule<'a> {
         (!peers.is_empty() && !ports.is_empty()).then_some(Self { peers_field, peers, ports })
     }
 
-    fn normal_peers(&self) -> Vec<Value> {
-        let mut peers = self.peers.to_vec();
-        for labels in
-            peers.iter_mut().filter_map(|peer| peer.get_mut("matchLabels")?.as_object_mut())
-        {
-            *labels = labels
-                .iter()
-                .map(|(key, value)| (without_source(key).to_owned(), value.clone()))
-                .collect();
-        }
-        peers
-    }
-
     fn normal_ports(&self, kind: Kind) -> Vec<Value> {
         let mut ports = self.ports.to_vec();
         // In Cilium's policies, a port without a protocol is for all protocols.
@@ -91,4 +105,15 @@ impl<'a> PlainRule<'a> {
         }
         ports
     }
+}
+
+fn normal_peers(peers: &[Value]) -> Vec<Value> {
+    let mut peers = peers.to_vec();
+    for labels in peers.iter_mut().filter_map(|peer| peer.get_mut("matchLabels")?.as_object_mut()) {
+        *labels = labels
+            .iter()
+            .map(|(key, value)| (without_source(key).to_owned(), value.clone()))
+            .collect();
+    }
+    peers
 }

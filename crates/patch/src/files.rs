@@ -19,7 +19,7 @@ pub trait Files {
     fn adds_labels(&self) -> bool;
 
     /// Whether `file` is its own. A kustomization also deploys files from other folders, and files that
-    /// other environments share.
+    /// other environments or namespaces share.
     fn contains(&self, file: &Path) -> bool;
 
     /// Whether anything exists at `path`.
@@ -28,8 +28,8 @@ pub trait Files {
     /// The text of a file, or why it must stay as it is, such as "it is encrypted".
     fn read(&self, file: &Path) -> Result<String, String>;
 
-    /// Where a new file is deployed together with `file`; `None` if there is no such place.
-    fn folder_beside(&self, file: &Path) -> Option<Folder>;
+    /// Where a new file for `namespace` is deployed together with `file`; `None` if there is no such place.
+    fn folder_beside(&self, file: &Path, namespace: &str) -> Option<Folder>;
 }
 
 /// The place for a new file.

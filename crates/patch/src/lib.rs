@@ -10,6 +10,7 @@
 mod extension;
 mod files;
 mod manual;
+mod new_policy;
 mod placement;
 mod rule;
 pub mod yaml;

@@ -5,12 +5,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use netenf_analysis::query::{MissingRule, SelectingPolicy};
-use netenf_policy::{Layer, PolicyObject, WrittenAs};
+use netenf_policy::PolicyObject;
+use netenf_proposals::render;
 use serde_json::{Value, json};
 
 use crate::extension::additions;
 use crate::files::{FileChange, Files, Folder};
-use crate::manual::{ManualRule, foreign_rule};
+use crate::manual::{ManualRule, for_other_kind, whole_policy};
+use crate::new_policy::{Neighbour, first_kind, names, neighbours, works_beside_calico};
 use crate::rule::{Kind, with_expressions};
 use crate::yaml::{self, EditError, Place};
 
@@ -35,12 +37,6 @@ struct OwnPolicy {
     rule_path: Option<String>,
 }
 
-/// The file beside which a new policy goes, and the policy in it whose language it gets.
-struct Neighbour<'a> {
-    file: &'a Path,
-    object: Option<&'a PolicyObject>,
-}
-
 impl Patch {
     /// Places each of `rules`.
     pub fn new(files: &impl Files, rules: &[MissingRule]) -> Self {
@@ -54,66 +50,86 @@ impl Patch {
         patch
     }
 
-    /// Changes no file, and has each of `rules` as a whole policy, with the `reason` for that.
-    pub fn only_manual(files: &impl Files, rules: &[MissingRule], reason: &str) -> Self {
+    /// The number of policies that are new in the files.
+    pub fn count_new_policies(&self) -> usize {
+        self.created.len()
+    }
+
+    /// Changes no file for `rules`, and adds each as a whole policy, with the `reason` for that.
+    pub fn add_manual(&mut self, files: &impl Files, rules: &[MissingRule], reason: &str) {
         let adds_labels = files.adds_labels();
-        let manual = rules.iter().map(|rule| match first_kind(rule) {
-            Some(kind) => {
-                let written = if adds_labels { with_expressions(rule) } else { rule.clone() };
-                let name = Self::default().unused_name(files, rule);
-                ManualRule { rule: rule.clone(), ..whole_policy(&written, kind, &name, reason) }
-            }
-            None => for_other_kind(files, rule),
-        });
-        Self { manual: manual.collect(), ..Self::default() }
+        for rule in rules {
+            let name = self.unused_name(files, rule);
+            self.manual.push(match first_kind(rule) {
+                Some(kind) => {
+                    let written = if adds_labels { with_expressions(rule) } else { rule.clone() };
+                    ManualRule { rule: rule.clone(), ..whole_policy(&written, kind, &name, reason) }
+                }
+                None => for_other_kind(files, rule, &name),
+            });
+        }
     }
 
     fn add(&mut self, files: &impl Files, rule: &MissingRule) -> Result<(), Box<ManualRule>> {
-        let Some(kind) = first_kind(rule) else { return Err(for_other_kind(files, rule).into()) };
-        if let Some(policy) = self.own_policy(files, rule) {
+        let name = self.unused_name(files, rule);
+        match first_kind(rule) {
+            Some(kind) => self.write(files, rule, (kind, &name)),
+            None if works_beside_calico(rule)
+                && self.write(files, rule, (Kind::NetworkPolicy, &name)).is_ok() =>
+            {
+                Ok(())
+            }
+            None => Err(for_other_kind(files, rule, &name).into()),
+        }
+    }
+
+    /// Adds the rule to a policy of its subject, or else to a new one of this kind and name.
+    fn write(
+        &mut self,
+        files: &impl Files,
+        rule: &MissingRule,
+        (kind, name): (Kind, &str),
+    ) -> Result<(), Box<ManualRule>> {
+        let namespace = &*rule.subject.namespace;
+        if let Some(policy) =
+            own_policy(files, rule, &rule.policies).or_else(|| self.created_for(rule))
+        {
             return self.extend(files, &policy, rule).map_err(|reason| {
                 let OwnPolicy { kind, object, file, .. } = &policy;
                 let advice = format!(
                     "{} is not changed: {reason}. Add this to {object} there",
                     file.display()
                 );
-                ManualRule::new(rule, advice, &json!({rule.direction.name(): [kind.rule(rule)]}))
+                let content = json!({rule.direction.name(): [kind.rule(rule)]});
+                ManualRule::new(rule, advice, &content, kind.policy(rule, name, Some(namespace)))
                     .into()
             });
         }
-        let name = self.unused_name(files, rule);
-        let Some(neighbour) = neighbour(files, rule) else {
-            let namespace = &rule.subject.namespace;
-            let reason = format!("the files have no object of the namespace {namespace}");
-            return Err(whole_policy(rule, kind, &name, &reason).into());
-        };
-        let kind = neighbour.object.and_then(Kind::of).unwrap_or(kind).for_rule(rule);
-        self.create(files, &neighbour, (kind, &name), rule).map_err(|reason| {
-            let reason = format!("nothing is added beside {}: {reason}", neighbour.file.display());
-            whole_policy(rule, kind, &name, &reason).into()
-        })
+        let opposite = own_policy(files, rule, &rule.opposite_policies);
+        if opposite.is_some_and(|policy| {
+            is_for_whole_workload(&policy.object, rule) && self.extend(files, &policy, rule).is_ok()
+        }) {
+            return Ok(());
+        }
+        let mut refusal = (kind, format!("the files have no object of the namespace {namespace}"));
+        for neighbour in neighbours(files, rule) {
+            let kind =
+                neighbour.object.and_then(Kind::of).unwrap_or(kind).namespaced().for_rule(rule);
+            let Err(reason) = self.create(files, &neighbour, (kind, name), rule) else {
+                return Ok(());
+            };
+            refusal =
+                (kind, format!("nothing is added beside {}: {reason}", neighbour.file.display()));
+        }
+        Err(whole_policy(rule, refusal.0, name, &refusal.1).into())
     }
 
-    fn own_policy(&self, files: &impl Files, rule: &MissingRule) -> Option<OwnPolicy> {
-        let in_files = files.policies();
-        let known = rule.policies.iter().filter(|policy| !policy.is_shared).filter_map(|policy| {
-            let SelectingPolicy { object, rule_path, .. } = policy;
-            let (_, file) =
-                in_files.iter().find(|(own, file)| *own == object && files.contains(file))?;
-            let rule_path = rule_path.as_deref().map(str::to_owned);
-            Some(OwnPolicy {
-                kind: Kind::of(object)?,
-                object: object.clone(),
-                file: file.to_path_buf(),
-                rule_path,
-            })
-        });
-        let created = self.created.iter().filter(|(first, _)| {
+    fn created_for(&self, rule: &MissingRule) -> Option<OwnPolicy> {
+        let (_, policy) = self.created.iter().find(|(first, policy)| {
             (&first.subject, first.direction) == (&rule.subject, rule.direction)
-        });
-        known
-            .chain(created.map(|(_, policy)| policy.clone()))
-            .find(|policy| policy.kind.for_rule(rule) == policy.kind)
+                && policy.kind.for_rule(rule) == policy.kind
+        })?;
+        Some(policy.clone())
     }
 
     fn extend(
@@ -127,17 +143,19 @@ impl Patch {
         let path = spec_path(&document, policy.rule_path.as_deref())
             .ok_or("it is unclear which of its specs is meant")?;
         let spec = document.pointer(&path).unwrap_or(&Value::Null);
-        let mut error = EditError::Layout;
+        let (place, mut result) = (place.join(&path), Ok(()));
+        let typed =
+            with_policy_type(&text, &place, spec, rule).map_err(|error| error.to_string())?;
         for addition in additions(policy.kind, spec, rule) {
-            match yaml::append(&text, &place.join(&path).join(&addition.list), &addition.items) {
+            match yaml::append(&typed, &place.join(&addition.list), &addition.items) {
                 Ok(new) => {
                     self.set(&policy.file, Some(text), new);
                     return Ok(());
                 }
-                Err(own) => error = own,
+                Err(error) => result = Err(error.to_string()),
             }
         }
-        Err(error.to_string())
+        result
     }
 
     fn create(
@@ -158,7 +176,7 @@ impl Patch {
             });
         let policy = kind.policy(rule, name, Some(namespace).filter(|_| !is_portable));
         let text = yaml::document(&policy, &beside);
-        let folder = files.folder_beside(neighbour.file);
+        let folder = files.folder_beside(neighbour.file, namespace);
         let file = match folder.and_then(|folder| self.add_file(files, &folder, name, &text)) {
             Some(file) => file,
             None if is_inside => {
@@ -169,7 +187,8 @@ impl Patch {
             }
             None => {
                 return Err(
-                    "it is outside the given folder, or other environments share it".to_owned()
+                    "it is outside the given folder, or other environments or namespaces share it"
+                        .to_owned(),
                 );
             }
         };
@@ -209,6 +228,10 @@ impl Patch {
         let namespace = &*rule.subject.namespace;
         let is_new = |name: &String| {
             self.created.iter().all(|(_, policy)| policy.object.key() != (namespace, name))
+                && !self.manual.iter().any(|manual| {
+                    let taken = manual.policy["metadata"]["name"].as_str().unwrap_or_default();
+                    *manual.rule.subject.namespace == *namespace && taken.ends_with(name.as_str())
+                })
         };
         names(rule)
             .find(|name| is_new(name) && !files.has_policy(namespace, name))
@@ -225,71 +248,58 @@ impl Patch {
     }
 }
 
-/// The kind for a new policy beside the first one that we can write; `None` if there is no such one.
-fn first_kind(rule: &MissingRule) -> Option<Kind> {
-    // Settings, such as Cilium's enforcement mode, isolate pods without a written policy.
-    let is_setting = |policy: &SelectingPolicy| policy.object.written_as() == WrittenAs::Setting;
-    let is_ours = |policy: &SelectingPolicy| policy.object.written_as() == WrittenAs::Netenf;
-    let kind = rule.policies.iter().find_map(|policy| Kind::of(&policy.object)).or_else(|| {
-        rule.policies
-            .iter()
-            .all(|policy| is_setting(policy) || is_ours(policy))
-            .then_some(Kind::NetworkPolicy)
+/// The best of `policies` that is only for the subject, may be changed, and can hold the rule.
+fn own_policy(
+    files: &impl Files,
+    rule: &MissingRule,
+    policies: &[SelectingPolicy],
+) -> Option<OwnPolicy> {
+    let in_files = files.policies();
+    let own = policies.iter().filter(|policy| !policy.is_shared).filter_map(|policy| {
+        let SelectingPolicy { object, rule_path, .. } = policy;
+        let (_, file) =
+            in_files.iter().find(|(own, file)| *own == object && files.contains(file))?;
+        Some(OwnPolicy {
+            kind: Kind::of(object).filter(|kind| kind.for_rule(rule) == *kind)?,
+            object: object.clone(),
+            file: file.to_path_buf(),
+            rule_path: rule_path.as_deref().map(str::to_owned),
+        })
     });
-    // A namespace's team cannot create cluster-wide policies, unless its files have some.
-    let kind = kind.map(|kind| if kind == Kind::CiliumClusterwide { Kind::Cilium } else { kind });
-    kind.filter(|_| rule.layer == Layer::Network).map(|kind| kind.for_rule(rule))
+    own.min_by_key(|policy| {
+        (policy.object.namespace.is_none(), !is_for_whole_workload(&policy.object, rule))
+    })
 }
 
-/// A file with a policy that isolates the subject, or else with an object of its namespace.
-fn neighbour<'a>(files: &'a impl Files, rule: &MissingRule) -> Option<Neighbour<'a>> {
-    let namespace = &*rule.subject.namespace;
-    let selects =
-        |object: &PolicyObject| rule.policies.iter().any(|policy| policy.object == *object);
-    let is_near = |object: &PolicyObject| object.namespace.as_deref() == Some(namespace);
-    let policies = files.policies().into_iter();
-    let policies = policies
-        .filter(|(object, _)| Kind::of(object).is_some() && (selects(object) || is_near(object)));
-    let best = policies
-        .min_by_key(|(object, file)| (!files.contains(file), !is_near(object), !selects(object)));
-    match best {
-        Some((object, file)) => Some(Neighbour { file, object: Some(object) }),
-        None => Some(Neighbour { file: files.file_of_namespace(namespace)?, object: None }),
+/// Whether a policy is named after the workload, and not after a direction or a peer.
+fn is_for_whole_workload(object: &PolicyObject, rule: &MissingRule) -> bool {
+    let is_narrower =
+        |word: &str| ["allow", "deny", "ingress", "egress", "from", "to"].contains(&word);
+    let rest = object.name.replacen(&*rule.subject.name, "", 1);
+    object.namespace.is_some()
+        && rest.len() < object.name.len()
+        && !rest.split(['-', '.']).any(is_narrower)
+}
+
+/// The text in which the spec at `place` applies to the direction of the rule.
+fn with_policy_type(
+    text: &str,
+    place: &Place,
+    spec: &Value,
+    rule: &MissingRule,
+) -> Result<String, EditError> {
+    let wanted = json!(render::direction(rule.direction).to_string());
+    if spec["policyTypes"]
+        .as_array()
+        .is_none_or(|types| types.is_empty() || types.contains(&wanted))
+    {
+        return Ok(text.to_owned());
     }
-}
-
-/// The names for a new policy, the best first.
-fn names(rule: &MissingRule) -> impl Iterator<Item = String> {
-    let plain = rule.subject.name.chars().map(|letter| {
-        if letter.is_ascii_alphanumeric() { letter.to_ascii_lowercase() } else { '-' }
-    });
-    let workload: String = plain.take(200).collect();
-    let first = format!("{}-{}", workload.trim_matches('-'), rule.direction.name());
-    (1..u16::MAX)
-        .map(move |number| if number == 1 { first.clone() } else { format!("{first}-{number}") })
-}
-
-fn whole_policy(rule: &MissingRule, kind: Kind, name: &str, reason: &str) -> ManualRule {
-    let advice = format!("{reason}. The owner of {} can add this policy", rule.subject.title);
-    ManualRule::new(rule, advice, &kind.policy(rule, name, Some(&rule.subject.namespace)))
-}
-
-/// The rule for a policy of Calico or Istio.
-fn for_other_kind(files: &impl Files, rule: &MissingRule) -> ManualRule {
-    let written =
-        rule.policies.iter().filter(|policy| policy.object.written_as() != WrittenAs::Setting);
-    let place = written.min_by_key(|policy| policy.is_shared).map(|policy| {
-        let file = files.policies().into_iter().find(|(object, _)| **object == policy.object);
-        let file = file.map(|(_, file)| format!(" in {}", file.display())).unwrap_or_default();
-        if policy.is_shared && rule.layer == Layer::Mesh {
-            format!("a new policy for {} beside {}{file}", rule.subject.title, policy.object)
-        } else {
-            format!("{}{file}", policy.object)
-        }
-    });
-    let place = place.unwrap_or_else(|| format!("a policy for {}", rule.subject.title));
-    let advice = format!("policies of Calico and Istio are not changed. Add this to {place}");
-    ManualRule::new(rule, advice, &foreign_rule(rule))
+    // The type would put rules in force that have no effect now.
+    if !spec[rule.direction.name()][0].is_null() {
+        return Err(EditError::Layout);
+    }
+    yaml::append(text, &place.join("/policyTypes"), &[wanted])
 }
 
 /// The source of `object`. A kustomization may have added a prefix or a suffix to its name.

@@ -29,6 +29,11 @@ impl Kind {
         }
     }
 
+    /// The kind of the same language for one namespace.
+    pub(crate) fn namespaced(self) -> Self {
+        if self == Self::CiliumClusterwide { Self::Cilium } else { self }
+    }
+
     /// Itself, or Cilium's kind for a rule that a NetworkPolicy cannot hold.
     pub(crate) fn for_rule(self, rule: &MissingRule) -> Self {
         let needs_cilium = rule.lookups.is_some() || backend::target_peers(&rule.peer).is_none();

@@ -39,7 +39,8 @@ pub enum DecisionReason {
     OwnNode,
     /// A rule allows or denies the connection.
     Rule(RuleId),
-    /// These policies of one tier isolate the pod, and none allows the connection.
+    /// These policies of one tier isolate the pod, and none allows the connection. The most specific
+    /// one, which is the one to edit, comes first.
     Isolated(Vec<PolicyObject>),
     /// No rule matches and no policy isolates the pod: the default is to allow.
     Default,
@@ -110,6 +111,27 @@ impl Explanation {
     /// Whether the connection is allowed.
     pub fn is_allowed(&self) -> bool {
         self.egress.is_allowed && self.ingress.is_allowed
+    }
+}
+
+impl DecisionReason {
+    /// The reason if no rule of these sorted policies matches. netenf's default-deny selects every pod and
+    /// takes no rules, so it is named only for a pod without another policy.
+    pub(crate) fn isolated_by<'a>(
+        policies: impl IntoIterator<Item = &'a crate::policy::Policy>,
+    ) -> Self {
+        let mut policies = Vec::from_iter(policies);
+        policies.sort_by_key(|policy| {
+            let is_setting = policy.object.written_as() == crate::WrittenAs::Setting;
+            (is_setting, policy.object.namespace.is_none(), policy.subject.pods.is_empty())
+        });
+        let mut seen = std::collections::BTreeSet::new();
+        let objects = PolicyObject::of_policies(policies)
+            .into_iter()
+            .filter(|object| seen.insert(object.clone()));
+        let (default_deny, own): (Vec<_>, Vec<_>) =
+            objects.partition(|object| object.name.starts_with("new-workloads-"));
+        Self::Isolated(if own.is_empty() { default_deny } else { own })
     }
 }
 

@@ -15,7 +15,7 @@ use crate::dns::DomainCache;
 use crate::endpoint::{Connection, Endpoint, unrestricted_reason};
 use crate::explanation::{DecisionReason, ExplainedDecision, Explanation, RuleId};
 use crate::packet::Transport;
-use crate::policy::{Policy, PolicyObject};
+use crate::policy::Policy;
 use crate::rule::{Action, Rule};
 use crate::tier::{DefaultAction, Layer};
 
@@ -235,7 +235,7 @@ fn rules<'a>(
 }
 
 fn isolated_by(tier: &[&Policy]) -> DecisionReason {
-    DecisionReason::Isolated(PolicyObject::of_policies(tier.iter().copied()))
+    DecisionReason::isolated_by(tier.iter().copied())
 }
 
 #[cfg(test)]

@@ -4,6 +4,8 @@ use std::sync::Arc;
 
 use crate::label::Labels;
 
+mod difference;
+
 /// A label selector. All labels and all requirements must match. An empty selector matches
 /// everything.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -57,7 +59,10 @@ impl Selector {
 impl Requirement {
     /// Whether `labels` meet the requirement.
     pub fn matches(&self, labels: &Labels) -> bool {
-        let value = labels.value(&self.key);
+        self.matches_value(labels.value(&self.key))
+    }
+
+    fn matches_value(&self, value: Option<&str>) -> bool {
         match &self.operator {
             Operator::In(values) => value.is_some_and(|value| values.iter().any(|v| &**v == value)),
             Operator::NotIn(values) => {

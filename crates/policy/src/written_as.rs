@@ -11,7 +11,7 @@ pub enum WrittenAs {
     Cilium,
     /// An `AuthorizationPolicy` of Istio.
     AuthorizationPolicy,
-    /// A setting of a network plugin or mesh, which has no written rules.
+    /// A setting of a network plugin or mesh, or the unknown part of a release. It has no written rules.
     Setting,
     /// A policy or proposal of netenf.
     Netenf,
@@ -20,13 +20,21 @@ pub enum WrittenAs {
 }
 
 impl PolicyObject {
+    /// The kind of the policies that stand for what is not known about a release.
+    pub const RELEASE: &'static str = "Release";
+
+    /// Whether it has that kind.
+    pub fn is_release(&self) -> bool {
+        &*self.kind == Self::RELEASE
+    }
+
     /// The group of kinds that it belongs to.
     pub fn written_as(&self) -> WrittenAs {
         match &*self.kind {
             "NetworkPolicy" => WrittenAs::NetworkPolicy,
             "CiliumNetworkPolicy" | "CiliumClusterwideNetworkPolicy" => WrittenAs::Cilium,
             "AuthorizationPolicy" => WrittenAs::AuthorizationPolicy,
-            "ConfigMap" | "PeerAuthentication" | "Setting" => WrittenAs::Setting,
+            "ConfigMap" | "PeerAuthentication" | "Setting" | Self::RELEASE => WrittenAs::Setting,
             "WorkloadNetworkPolicy" | "WorkloadNetworkPolicyProposal" => WrittenAs::Netenf,
             _ => WrittenAs::Other,
         }

@@ -62,7 +62,11 @@ fn blocked(denials: &[Denial], last: Option<learn::Timestamp>) -> Option<Conditi
         *counts.entry(&denial.by).or_insert(0) += denial.count;
     }
     let messages = counts.into_iter().map(|(by, count)| {
-        let unnamed = || "a policy that the source does not name".to_owned();
+        let has_policy =
+            denials.iter().any(|denial| denial.kind != Some(learn::DenialKind::Unknown));
+        let unnamed = || {
+            if has_policy { "a policy that the source does not name" } else { "a node" }.to_owned()
+        };
         let by = by.as_ref().map_or_else(unnamed, ToString::to_string);
         let flows = if count == 1 { "flow was" } else { "flows were" };
         format!("{count} {flows} denied by {by} while learning")

@@ -119,6 +119,11 @@ impl ConnectionKey {
         self.id_with("*")
     }
 
+    /// The ID of all connections of its client.
+    pub fn client_id(&self) -> String {
+        format!("c{}", short_hash(&self.client.to_string()))
+    }
+
     /// The port with its protocol.
     pub fn port_name(&self) -> String {
         port_name(self.port, None, self.protocol)

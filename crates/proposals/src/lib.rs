@@ -16,6 +16,7 @@ pub mod fixture;
 pub mod gap;
 pub mod label_selector;
 pub mod lifecycle;
+pub mod manifest;
 pub mod merge;
 pub mod native_policy;
 mod policy_body;
@@ -23,3 +24,5 @@ pub mod render;
 pub mod suggestion;
 pub mod text;
 pub mod waiting_counts;
+
+pub use lifecycle::default_deny;

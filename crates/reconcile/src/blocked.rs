@@ -68,17 +68,19 @@ pub fn dropped_connections(all: &[Violation], new: &[Violation]) -> Vec<DroppedC
         let members = connection.members.iter().filter(|drop| new.contains(drop.id.as_str()));
         let drop = *members.max_by_key(|drop| drop.action)?;
         let policy = match (&drop.decided_by, deciding_rule(drop)) {
+            (None, _) if drop.is_unexplained() => "something other than a known policy".to_owned(),
             (None, _) => "an unknown policy".to_owned(),
             (Some(_), None) => deciding_policy(drop),
             (Some(_), Some(rule)) => format!("rule {rule} of {}", deciding_policy(drop)),
         };
         let workloads: Vec<_> =
             [&drop.source, &drop.dest].into_iter().filter_map(workload_of).collect();
-        let (purpose, command) = if connection.is_scan() || deciding_rule(drop).is_some() {
-            ("to see more, run ", Subcommand::Violations.into())
-        } else {
-            ("if it is needed, run ", allow_into(&connection.id))
-        };
+        let (purpose, command) =
+            if connection.is_scan() || drop.is_unexplained() || deciding_rule(drop).is_some() {
+                ("to see more, run ", Subcommand::Violations.into())
+            } else {
+                ("if it is needed, run ", allow_into(&connection.id))
+            };
         let verb = if drop.action == Mode::Protect { "blocks" } else { "would block" };
         let text = escaped_line(&format!("{policy} {verb} {connection}; {purpose}"));
         let command = command.in_namespace(&workloads.first()?.namespace);

@@ -59,6 +59,7 @@ impl EventKind {
             | ConditionReason::Suspended
             | ConditionReason::LearnedLate
             | ConditionReason::StaleRules
+            | ConditionReason::OpenPods
             | ConditionReason::DeniesObserved
             | ConditionReason::UnexpectedDenials
             | ConditionReason::Bypassed

@@ -24,6 +24,7 @@ mod cut_violation;
 mod decisions;
 mod effect;
 mod event;
+mod hook_copy;
 mod learned;
 mod policy;
 mod proposal;
@@ -42,12 +43,13 @@ pub use blocked::{BlockedConnection, DroppedConnection, blocked_connections, dro
 pub use cut_violation::{has_room_for_cut_violations, restore_cut_violations};
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
+pub use hook_copy::reconcile_hook_copy;
 pub use learned::{LearnedChange, LearnedInput, reconcile_learned};
 pub use netenf_workflow::{ConnectionKey, Learning, Successes};
-pub use policy::{ExtendedState, NodeVersions, PolicyState, reconcile_policy};
+pub use policy::{ExtendedState, Neighbors, NodeVersions, PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{
-    ViolationState, clear_allowed_violations, has_violations, names_of_successors,
+    ViolationState, clear_allowed_violations, has_violations, names_of_successors, without_answered,
 };
 pub use revert::reconcile_revert;
 pub use scheduling_gate::may_schedule;

@@ -8,15 +8,18 @@ use crate::{ManagedObject, Step, effect, stale};
 use netenf_analysis::root_policy::Reach;
 use netenf_objects::enforcer::Enforcer;
 use netenf_objects::istio::DryRunSupport;
+use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::{Refusal, Resource, ResourceKey};
 use netenf_proposals::native_policy::native_policy;
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 
+mod default_deny;
 mod extended;
 mod native_policy;
 mod node_versions;
 mod status;
 
+pub use default_deny::Neighbors;
 pub use extended::ExtendedState;
 pub use node_versions::NodeVersions;
 
@@ -27,6 +30,8 @@ pub struct PolicyState<'a> {
     pub policy: &'a WorkloadNetworkPolicy,
     /// The native policy with its namespace and name, whoever created it.
     pub native: Option<&'a NativePolicy>,
+    /// The other policies of its namespace, as far as it depends on them.
+    pub neighbors: Neighbors<'a>,
     /// The backend of the provider.
     pub backend: Backend,
     /// The enforcer of the cluster.
@@ -83,20 +88,24 @@ enum StoredObject<'a> {
 /// removes its native policy. After a refused write, the status is updated first, because a plan
 /// ends at the step that is refused.
 pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
-    if state.policy.metadata.deletion_timestamp.is_some() {
+    if state.policy.metadata.deletion_timestamp.is_some() || state.awaits_default_deny() {
         return Vec::new();
     }
-    let (mut desired, stored) = (state.desired(), state.stored());
+    let (parts, open_pods) = state.parts();
+    let first = parts.first().unwrap_or(state.policy);
+    let (mut desired, stored) = (state.desired(first), state.stored());
     let companion = match &mut desired {
         DesiredObject::Object(object) => {
-            object.add_extended_rules(&state.policy.spec, state.extended.enforcer)
+            object.add_extended_rules(&first.spec, state.extended.enforcer)
         }
         DesiredObject::Absent => state.dns_proxy(),
         _ => None,
     };
     let write = native_policy::write_step(&desired, stored, state.policy.mode_in_force());
-    let conditions = status::conditions(state, &desired, stored, write.is_none());
-    let status = state.status_steps(&conditions);
+    let (added, removed) = state.part_steps(&desired, &parts);
+    let conditions =
+        status::conditions(state, &desired, stored, write.is_none() && added.is_empty());
+    let status = state.status_steps(&conditions, open_pods);
     if state.refusal.is_some() && !status.is_empty() {
         return status;
     }
@@ -111,7 +120,13 @@ pub fn reconcile_policy(state: &PolicyState<'_>) -> Vec<Step> {
         _ => true,
     };
     let writes = if is_companion_first { [companion, write] } else { [write, companion] };
-    writes.into_iter().flatten().chain(status).chain(drift).collect()
+    added
+        .into_iter()
+        .chain(writes.into_iter().flatten())
+        .chain(removed)
+        .chain(status)
+        .chain(drift)
+        .collect()
 }
 
 /// Renders the native policy of a policy, or returns why the spec is invalid.
@@ -135,11 +150,12 @@ pub(super) fn policy_key(policy: &WorkloadNetworkPolicy) -> ResourceKey {
 // === impl PolicyState ===
 
 impl PolicyState<'_> {
-    fn desired(&self) -> DesiredObject {
+    /// `part` is the policy, or the first part of a default-deny.
+    fn desired(&self, part: &WorkloadNetworkPolicy) -> DesiredObject {
         if self.policy.spec.backend != self.backend {
             return DesiredObject::OtherBackend;
         }
-        match render_native(self.policy, self.dry_run) {
+        match render_native(part, self.dry_run) {
             Ok(Some(native)) => {
                 if let Some(problem) = self.obstacle() {
                     return DesiredObject::KeepStored {
@@ -199,8 +215,14 @@ impl PolicyState<'_> {
         let is_seen = status.observed_generation == self.policy.metadata.generation;
         let is_adoption =
             self.native.is_some_and(|native| native.metadata.owner_references.is_none());
+        // The pods of a default-deny change with the modes of its neighbors.
+        let follows_neighbors = DefaultDeny::of(self.policy).is_some()
+            && self
+                .native
+                .is_some_and(|native| native.spec["podSelector"] != written.spec["podSelector"]);
         if !is_seen
             || is_adoption
+            || follows_neighbors
             || !self.native.is_some_and(|native| native_policy::is_drift(native, written))
         {
             return None;
@@ -212,7 +234,11 @@ impl PolicyState<'_> {
         Some(Step::event(policy_key(self.policy), ConditionReason::DriftReverted, &message))
     }
 
-    fn status_steps(&self, updates: &[ConditionUpdate]) -> Vec<Step> {
+    fn status_steps(
+        &self,
+        updates: &[ConditionUpdate],
+        open_pods: Option<ConditionUpdate>,
+    ) -> Vec<Step> {
         let mut policy = self.policy.clone();
         let generation = policy.metadata.generation;
         let known = policy.status.clone().unwrap_or_default();
@@ -229,8 +255,9 @@ impl PolicyState<'_> {
         let stale = stale::condition(self.missed_pods).filter(|_| protects);
         let mut kept = known.conditions.clone();
         kept.retain(|condition| stale.is_some() || !stale::is_stale(condition));
-        let degraded =
-            status::degraded(&known.violations).or(self.bypassed_by.map(status::bypassed));
+        let degraded = status::degraded(&known.violations)
+            .or(self.bypassed_by.map(status::bypassed))
+            .or(open_pods);
         kept.retain(|condition| {
             degraded.is_some() || condition.type_ != ConditionType::Degraded.as_str()
         });

@@ -3,7 +3,10 @@
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
+use netenf_api::metadata::{
+    REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION, TRIAL_ANNOTATION,
+    TRIAL_STARTED_ANNOTATION,
+};
 use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{
@@ -23,13 +26,31 @@ pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step>
     // Each sync restores a limit that is in Git, which must not move the deadline.
     let is_from_git = delivered_by(&policy.metadata).is_some();
     let revert = |cause: &str| revert(policy, cause, now);
+    // The annotation of a manifest stays, or its tool would see a difference.
+    let trial = annotation(TRIAL_ANNOTATION).filter(|_| policy.spec.mode == Mode::Protect);
+    let with_start = |start: Option<String>, deadline| {
+        let mut object = Resource::from(policy.clone());
+        object.set_annotation(TRIAL_STARTED_ANNOTATION, start);
+        vec![set_deadline(object, deadline)]
+    };
+    let start = |limit: &str, mark| match parse_duration(limit)
+        .and_then(|limit| now.0.checked_add(limit).ok())
+    {
+        Some(deadline) => with_start(mark, Some(deadline)),
+        None => revert(&format!("{limit:?} is not a duration such as 10m")),
+    };
+    let started = annotation(TRIAL_STARTED_ANNOTATION);
+    match (trial, started) {
+        (Some(limit), None) if policy.suspension().is_none() => {
+            return start(limit, Some(now.0.to_string()));
+        }
+        (None, Some(_)) => return with_start(None, None),
+        (_, _) => {}
+    }
     match (policy.spec.mode, after, at) {
         (Mode::Monitor, _, Some(_)) => vec![set_deadline(policy.clone().into(), None)],
         (Mode::Protect, Some(after), _) if at.is_none() || !is_from_git => {
-            match parse_duration(after).and_then(|after| now.0.checked_add(after).ok()) {
-                Some(deadline) => vec![set_deadline(policy.clone().into(), Some(deadline))],
-                None => revert(&format!("{after:?} is not a duration such as 10m")),
-            }
+            start(after, started.cloned())
         }
         (_, _, None) => Vec::new(),
         (Mode::Protect, _, Some(at)) => match at.parse::<Timestamp>() {
@@ -68,11 +89,16 @@ fn revert(policy: &WorkloadNetworkPolicy, cause: &str, now: &Time) -> Vec<Step> 
         restored.metadata_mut().resource_version = None;
         return vec![spec, Step::ReplaceStatus(restored), event];
     }
-    let message = format!("returned to monitor mode: {cause}");
+    let is_in_manifest =
+        policy.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(TRIAL_ANNOTATION));
+    let effect = if is_in_manifest { "suspended" } else { "returned to monitor mode" };
+    let message = format!("{effect}: {cause}");
     let event = Step::event(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
     let mut policy = policy.clone();
-    policy.spec.mode = Mode::Monitor;
-    if delivered_by(&policy.metadata).is_some() {
+    if !is_in_manifest {
+        policy.spec.mode = Mode::Monitor;
+    }
+    if is_in_manifest || delivered_by(&policy.metadata).is_some() {
         policy
             .metadata
             .annotations
@@ -81,6 +107,7 @@ fn revert(policy: &WorkloadNetworkPolicy, cause: &str, now: &Time) -> Vec<Step> 
             .or_insert_with(|| format!("because {cause}"));
     }
     let mut policy = Resource::from(policy);
+    policy.set_annotation(TRIAL_STARTED_ANNOTATION, None);
     note_revert(&mut policy, now, &message);
     vec![set_deadline(policy, None), event]
 }

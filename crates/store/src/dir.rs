@@ -6,7 +6,7 @@
 //! <dir>/.netenf/lock                         held by the command that writes
 //! <dir>/.netenf/<state>.json
 //! <dir>/.netenf/<state>/<part>.jsonl
-//! <dir>/.netenf/history/<namespace>/<name>/<revision>.yaml
+//! <dir>/.netenf/history/<namespace>/<name>/<revision>.revision
 //! ```
 //!
 //! All YAML files in the folder and its subfolders are read, except hidden ones, and one file may

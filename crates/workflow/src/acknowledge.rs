@@ -9,7 +9,7 @@ use netenf_learn::wording::list_some;
 use netenf_learn::{BLOCKED_NOTE, Note};
 use netenf_objects::Index;
 use netenf_policy::Selector;
-use netenf_proposals::connection::{End, join_outside_clients};
+use netenf_proposals::connection::{End, KeptBlocked, join_outside_clients};
 use netenf_proposals::lifecycle::{self, Acknowledgement, Refusal, Resource, Verb};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, label_selector};
@@ -54,7 +54,8 @@ pub fn acknowledge(
 ) -> Result<Plan, RequestError> {
     let mut deciding = Deciding { store, reason: request.reason, changes: Changes::default() };
     if let Some(traffic) = traffic {
-        let selection = Selection::new(store, &traffic.index, Some(traffic));
+        let selection = Selection::new(store, &traffic.index, Some(traffic))?;
+        deciding.changes = selection.changes.clone();
         let mut decided = BTreeSet::new();
         for connection in request
             .connections
@@ -64,7 +65,7 @@ pub fn acknowledge(
         {
             let (id, mut rows) = selection.find(connection)?;
             rows.retain(|row| decided.insert(row.key()));
-            unlisted::retain_denying(store, traffic, &mut rows);
+            unlisted::retain_denying(store, &selection.changes, traffic, &mut rows);
             deciding.decide_rows(&id, &rows, &selection.table)?;
         }
     }
@@ -117,6 +118,10 @@ pub(crate) fn with_decision(
         return Ok(changed?.into());
     }
     let mut object = object.clone();
+    if let Some(connection) = &entry.foreign {
+        KeptBlocked::annotate(&mut object, connection, reason);
+        return Ok(object);
+    }
     if entry.listing == Listing::Missing {
         object.uncovered_mut().push(entry.item.clone());
     }
@@ -139,6 +144,17 @@ impl<S: StoreView> Deciding<'_, S> {
         for row in rows {
             for entry in &row.entries {
                 self.decide(id, entry)?;
+                let is_annotated = |stored: &lifecycle::Stored| {
+                    KeptBlocked::annotated(&stored.object).contains_key(&row.key().to_string())
+                };
+                if self.reason.is_none()
+                    && self.store.may_change(&entry.object.namespace)
+                    && self.store.find(&entry.object).is_some_and(is_annotated)
+                {
+                    let changed = self.changes.get_mut(self.store, &entry.object)?;
+                    KeptBlocked::annotate(&mut changed.after, &row.key(), None);
+                    changed.add_connection(id);
+                }
             }
             let joined = joined_clients(row, table, self.reason);
             for client in &joined {

@@ -57,9 +57,10 @@ pub fn allow<S: StoreView>(
         Some(traffic) => &traffic.index,
         None => store.cluster_objects()?.unwrap_or(&no_objects),
     };
-    let selection = Selection::new(store, index, traffic);
+    let selection = Selection::new(store, index, traffic)?;
     let writer = RuleWriter { store, index, by: request.by };
-    let mut allowing = Allowing { writer, changes: Changes::default(), plan: Plan::default() };
+    let mut allowing =
+        Allowing { writer, changes: selection.changes.clone(), plan: Plan::default() };
     let mut opened = BTreeSet::new();
     let mut half_open = Vec::new();
     for connection in request.connections {
@@ -110,6 +111,7 @@ impl<S: StoreView> Allowing<'_, S> {
             require_choice(&row, entry, by)?;
             let changed = self.changes.get_mut(store, &entry.object)?;
             changed.add_connection(&id);
+            entry.remove_annotation(&mut changed.after);
             self.writer.open(&mut changed.after, entry, &id, &mut self.plan)?;
             if by == AllowBy::Narrowest {
                 unlisted::require_allowed(store, index, &changed.after, &row)?;

@@ -2,21 +2,26 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 
-use crate::default_deny::is_default_deny;
+use crate::default_deny;
 use crate::message::RequestError;
+use crate::release_policies::policies_for_release;
 use crate::store_view::StoreView;
 
 /// The changed copies of stored objects, and new policies.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Changes {
     objects: BTreeMap<ResourceKey, Changed>,
+    /// The policies that are created if they are changed.
+    planned: Vec<Resource>,
     /// The proposals that new policies replace.
     pub(crate) deleted: BTreeSet<ResourceKey>,
 }
 
 /// One object before and after the decisions.
+#[derive(Clone)]
 pub(crate) struct Changed {
     pub(crate) before: Resource,
     pub(crate) after: Resource,
@@ -35,6 +40,20 @@ impl Changed {
 }
 
 impl Changes {
+    /// No changes yet, except for the policies of a release's new workloads.
+    pub(crate) fn new(
+        store: &impl StoreView,
+        traffic: Option<&RecordedTraffic>,
+    ) -> Result<Self, RequestError> {
+        let Some(traffic) = traffic else { return Ok(Self::default()) };
+        let mut changes =
+            Self { planned: default_deny::expected(store, &traffic.index), ..Self::default() };
+        for policy in policies_for_release(store, traffic)? {
+            changes.set(store, policy);
+        }
+        Ok(changes)
+    }
+
     /// The object with this key, with the changes so far.
     pub(crate) fn get<'a>(
         &'a self,
@@ -42,7 +61,17 @@ impl Changes {
         key: &ResourceKey,
     ) -> Option<&'a Resource> {
         let changed = self.objects.get(key).map(|changed| &changed.after);
-        changed.or_else(|| Some(&store.find(key)?.object))
+        let planned = || self.planned.iter().find(|policy| policy.key() == *key);
+        changed.or_else(|| Some(&store.find(key)?.object)).or_else(planned)
+    }
+
+    /// The stored objects, and after them their changed copies and the new ones.
+    pub(crate) fn objects<'a>(
+        &'a self,
+        store: &'a impl StoreView,
+    ) -> impl Iterator<Item = &'a Resource> {
+        let stored = store.objects().iter().map(|stored| &stored.object);
+        stored.chain(self.objects.values().map(|changed| &changed.after))
     }
 
     /// Adds a new policy, or replaces the copy of an object.
@@ -61,20 +90,17 @@ impl Changes {
         key: &ResourceKey,
     ) -> Result<&mut Changed, RequestError> {
         if !self.objects.contains_key(key)
-            && let Some(stored) = store.find(key)
+            && let Some(object) = self.get(store, key)
         {
-            self.set(store, stored.object.clone());
+            self.set(store, object.clone());
         }
         self.objects
             .get_mut(key)
             .ok_or_else(|| RequestError::new(format!("the {key} is gone"), "repeat the command"))
     }
 
-    /// The changes in the order of writing. A default-deny leaves a workload out only after that has
-    /// its policies.
-    pub(crate) fn into_ordered(self) -> Vec<Changed> {
-        let mut all: Vec<Changed> = self.objects.into_values().collect();
-        all.sort_by_key(|changed| is_default_deny(&changed.after));
-        all
+    /// The changes, sorted by key.
+    pub(crate) fn into_ordered(self) -> impl Iterator<Item = Changed> {
+        self.objects.into_values()
     }
 }

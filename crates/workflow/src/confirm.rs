@@ -1,5 +1,6 @@
 //! Keeps protect mode that has a time limit.
 
+use netenf_api::metadata::TRIAL_ANNOTATION;
 use netenf_api::{Mode, WorkloadNetworkPolicy};
 use netenf_learn::wording::list_some;
 use netenf_objects::Index;
@@ -40,7 +41,7 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
             ],
         ));
     }
-    let mut plan = Plan::default();
+    let (mut plan, mut has_trial_in_files) = (Plan::default(), false);
     plan.warnings
         .extend(warn_of_blocked(unconfirmed.filter(|object| lifecycle::has_time_limit(object))));
     for stored in selected {
@@ -55,7 +56,9 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
                 }
                 let mut policy = stored.object.clone();
                 lifecycle::set_time_limit(&mut policy, None);
-                if let Some(tool) = lifecycle::delivered_by(policy.metadata()) {
+                if policy.annotation(TRIAL_ANNOTATION).is_some() {
+                    has_trial_in_files = !store.writes_manifests();
+                } else if let Some(tool) = lifecycle::delivered_by(policy.metadata()) {
                     plan.warnings.push(Level::Warning.message(format!("{tool} manages the {key}; if Git has its annotation revert-after, remove that, or the limit starts again")));
                 }
                 plan.replace(store, stored, policy, Verb::Promote, "confirmed protect");
@@ -68,7 +71,14 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
             None => {}
         }
     }
-    if plan.operations.is_empty() {
+    if has_trial_in_files {
+        plan.follow_ups.push(
+            Level::Note
+                .message("the manifests still ask for a trial, which a new cluster would repeat")
+                .with_hint("to remove it, repeat the command with --output-dir"),
+        );
+    }
+    if plan.operations.is_empty() && !store.writes_manifests() {
         plan.follow_ups.push(Level::Note.message(
             "nothing was confirmed; if the limit of a prune has passed, its rules are back",
         ));

@@ -1,157 +1,173 @@
-//! The policies that deny the traffic of a namespace's future workloads.
-//!
-//! They leave out the workloads that exist. Otherwise one that is demoted or suspended would lose its
-//! rules, stay isolated, and be cut off.
+//! Writes the default-deny of a namespace, and says which pods it closes and opens.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_analysis::denied_traffic::find_denied;
+use netenf_analysis::fit::admits_clients;
 use netenf_analysis::query::qualified_name;
-use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
-use netenf_api::{Backend, Direction, Mode};
-use netenf_learn::ClusterLookup as _;
-use netenf_learn::label;
+use netenf_analysis::recorded_traffic::subject;
+use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
+use netenf_api::{Backend, Direction, Mode, WorkloadNetworkPolicy};
 use netenf_learn::wording::list_some;
-use netenf_objects::{Index, translation};
-use netenf_policy::{Labels, Operator, Requirement, Selector};
+use netenf_learn::{ClusterLookup as _, Workload, cluster_dns};
+use netenf_objects::Index;
+use netenf_policy::{Protocol, Rule, Selector};
+use netenf_proposals::advice;
+pub(crate) use netenf_proposals::default_deny::is_default_deny;
+use netenf_proposals::default_deny::{DefaultDeny, MAX_PARTS, name};
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::text::{self, Subcommand};
-use netenf_proposals::{advice, render};
+use netenf_proposals::text::{self, Advice, Subcommand, advise_on_missed};
 
-use crate::message::Level;
-use crate::new_policy;
+use crate::message::{Level, RequestError, UserMessage};
+use crate::new_policy::{self, DIRECTIONS, Infrastructure};
+use crate::own_policy::{self, pods_of};
+use crate::peer_selector::workload_of;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
-const POLICIES: [(&str, Direction); 2] =
-    [("new-workloads-egress", Direction::Egress), ("new-workloads-ingress", Direction::Ingress)];
+mod requested;
 
-/// The labels that name one workload, the best one last.
-const NAME_LABELS: [&str; 3] = ["app.kubernetes.io/component", "app", "app.kubernetes.io/name"];
+pub(crate) use requested::plan;
 
-/// Why a namespace gets no default-deny.
-#[derive(Debug, thiserror::Error)]
-enum Obstacle {
-    #[error("the objects show none of its workloads")]
-    NoWorkloads,
-    #[error("{0} is not protected; promote it first, a job after learn --subjects all")]
-    Open(String),
-    #[error("it would deny recorded connections of pods that do not run now")]
-    Traffic,
-    #[error("{0} has no label by which the default-deny could leave it out")]
-    NoLabel(String),
-}
-
-/// Whether the object is one of these policies.
-pub(crate) fn is_default_deny(object: &Resource) -> bool {
-    object.target_ref().is_none()
-        && POLICIES.iter().any(|(name, _)| object.metadata().name.as_deref() == Some(name))
+/// The key of the default-deny for one direction.
+pub(crate) fn key(namespace: &str, direction: Direction) -> ResourceKey {
+    ResourceKey::policy(namespace, name(direction))
 }
 
 /// These policies of a namespace.
 pub(crate) fn stored<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored> {
-    let found =
-        POLICIES.iter().filter_map(|(name, _)| store.find(&ResourceKey::policy(namespace, *name)));
+    let found = DIRECTIONS.iter().filter_map(|direction| store.find(&key(namespace, *direction)));
     found.filter(|stored| is_default_deny(&stored.object)).collect()
 }
 
-/// Whether one of these policies applies to pods with these labels.
-pub(crate) fn selects(policy: &Resource, labels: &Labels) -> bool {
-    policy.selector().is_some_and(|own| translation::selector(own).0.matches(labels))
+/// Whether the default-deny blocks the pods of a proposal or policy, or will when its suspension ends.
+pub(crate) fn closes_pods_of(store: &impl StoreView, object: &Resource) -> bool {
+    let namespace = object.key().namespace;
+    let closing = object
+        .direction()
+        .and_then(|direction| of(&store.find(&key(&namespace, direction))?.object));
+    closing.is_some_and(|closing| {
+        let labels = pods_of(object).labels;
+        closing.policy.spec.mode == Mode::Protect
+            && closing.pods().matches(&labels)
+            && !closing
+                .open_pods(policies_in(store, &namespace))
+                .iter()
+                .any(|open| open.matches(&labels))
+    })
 }
 
-/// Whether one of these policies applies to the pods of `policy`, which is in the same namespace.
-pub(crate) fn selects_workload(closing: &Resource, policy: &Resource) -> bool {
-    let labels = labels_of_workloads([policy], &policy.key().namespace);
-    labels.iter().any(|labels| selects(closing, labels))
+/// A new policy in protect mode, with the trial and the suspension of its namespace's default-deny.
+/// Fails if it would also isolate a workload that is open.
+pub(crate) fn protecting(
+    store: &impl StoreView,
+    index: &Index,
+    policy: Resource,
+) -> Result<Resource, RequestError> {
+    let mut policy = new_policy::in_mode(policy, Mode::Protect);
+    let (key, Some(direction)) = (policy.key(), policy.direction()) else { return Ok(policy) };
+    if let Some(closing) = store.find(&self::key(&key.namespace, direction)) {
+        for name in [REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION] {
+            policy.set_annotation(name, closing.object.annotation(name).map(str::to_owned));
+        }
+    }
+    let is_open = |other: &Workload| {
+        let own = own_policy::find(
+            store.objects_in(&key.namespace),
+            index,
+            &own_policy::peer_of(other),
+            direction,
+        );
+        own.is_some_and(|own| {
+            own.mode_in_force() != Some(Mode::Protect) && !closes_pods_of(store, own)
+        })
+    };
+    let selected = index.selected_by(&key.namespace.as_str().into(), &pods_of(&policy));
+    match selected.into_iter().find(is_open).filter(|_| policy.suspension().is_none()) {
+        Some(open) => Err(RequestError::new(
+            format!(
+                "the {key} would also block {}, which has the same labels and is not protected",
+                qualified_name(&open)
+            ),
+            "protect that first, or give the new pods a label of their own",
+        )),
+        None => Ok(policy),
+    }
 }
 
-/// The labels by which the proposals and policies among `objects` select the workloads of a namespace.
-pub(crate) fn labels_of_workloads<'a>(
-    objects: impl IntoIterator<Item = &'a Resource>,
-    namespace: &str,
-) -> BTreeSet<Labels> {
-    let own = objects.into_iter().filter(|object| {
-        object.metadata().namespace.as_deref() == Some(namespace) && !is_default_deny(object)
+/// The missing default-denies of the namespaces that are monitored as a whole. Their preflight asks
+/// about the pods without policies, and the answers need a place.
+pub(crate) fn expected(store: &impl StoreView, index: &Index) -> Vec<Resource> {
+    let mut namespaces = BTreeMap::new();
+    for Stored { object, .. } in store.objects().iter().filter(|stored| !stored.object.is_ignored())
+    {
+        let is_promoted = object.as_policy().is_some()
+            || is_default_deny(object)
+            || store.find(&object.key().counterpart()).is_some();
+        *namespaces.entry(object.key().namespace).or_insert(true) &=
+            is_promoted && object.backend() == Backend::Kubernetes;
+    }
+    namespaces.retain(|_, is_monitored| *is_monitored);
+    let infrastructure = Infrastructure::new(store, index);
+    let all = namespaces.keys().flat_map(|namespace| {
+        DIRECTIONS.map(|direction| new(namespace, direction, &infrastructure))
     });
-    own.filter_map(|object| Some(translation::selector(object.selector()?).0.labels)).collect()
+    all.filter(|policy| store.find(&policy.key()).is_none()).collect()
 }
 
-/// One of these policies, so that it also leaves out the pods with the labels of `workloads`. `others`
-/// are the labels of the namespace's other workloads.
-pub(crate) fn leaving_out(
-    policy: &Resource,
-    workloads: &BTreeSet<Labels>,
-    others: &BTreeSet<Labels>,
-) -> Resource {
-    let before = policy.selector().map(|own| translation::selector(own).0).unwrap_or_default();
-    let after = without_pods(before.clone(), workloads, others);
-    if after == before { policy.clone() } else { with_selector(policy, render::selector(&after)) }
-}
-
-/// Closes the future workloads of a namespace, except for lookups and probes. Pods that are known now
-/// stay as they are, also those without a policy.
-pub(crate) fn close_new_workloads(
+/// The policies that close all pods of a namespace, unless they are stored like that. `open` gives
+/// the proposals that stay open in a direction.
+pub(crate) fn changed(
     store: &impl StoreView,
     namespace: &str,
-    traffic: &RecordedTraffic,
+    infrastructure: &Infrastructure<'_>,
     revert_after: Option<i64>,
-    plan: &mut Plan,
-) {
-    let objects = || store.objects().iter().map(|stored| &stored.object);
-    let with_policies = labels_of_workloads(objects(), namespace);
-    let known = LazyCell::new(|| known_pods(traffic, namespace, with_policies.clone()));
-    let infrastructure = new_policy::Infrastructure::new(objects(), &traffic.index);
-    let (mut changed, mut open_labels) = (Vec::new(), BTreeSet::new());
-    for (name, direction) in POLICIES {
-        let stored = store.find(&ResourceKey::policy(namespace, name));
-        let mut policy = policy(store, namespace, (name, direction), None);
-        // What it closes already must not be opened because it is known by now.
-        if stored.is_some_and(|stored| stored.object.mode() == Some(Mode::Protect)) {
-            policy = leaving_out(&policy, &with_policies, &with_policies);
-        } else {
-            let known = match &*known {
-                Ok(known) => known,
-                Err(cause) => {
-                    let text = format!("new workloads stay open, because {cause}");
-                    return plan.warnings.push(Level::Warning.message(text));
-                }
-            };
-            let pods = without_pods(Selector::default(), known, known);
-            open_labels.extend(
-                excluded_labels(&pods)
-                    .filter(|(key, value)| {
-                        with_policies.iter().all(|labels| labels.value(key) != Some(value))
-                    })
-                    .map(|(key, value)| format!("{key}={value}")),
-            );
-            policy = with_selector(&policy, render::selector(&pods));
+    open: impl Fn(Direction) -> BTreeMap<String, Selector>,
+) -> Vec<Resource> {
+    let wanted = |direction| {
+        let stored = store.find(&key(namespace, direction)).map(|stored| &stored.object);
+        let mut policy =
+            stored.cloned().map_or_else(|| new(namespace, direction, infrastructure), for_all_pods);
+        if policy.mode() == Some(Mode::Monitor) {
+            policy = new_policy::in_mode(policy, Mode::Protect);
+            policy.set_annotation(SUSPENDED_ANNOTATION, None);
             lifecycle::set_time_limit(&mut policy, revert_after);
         }
         infrastructure.add_to(&mut policy);
-        if stored.is_none_or(|stored| !stored.object.has_same_spec(&policy)) {
-            changed.push(policy);
-        }
+        let policy = of(&policy)?.with_open_proposals(&open(direction));
+        let is_stored = stored.is_some_and(|stored| {
+            stored.has_same_spec(&policy) && stored.metadata() == policy.metadata()
+        });
+        if is_stored { None } else { Some(policy) }
+    };
+    DIRECTIONS.into_iter().filter_map(wanted).collect()
+}
+
+/// `object`, which selects every pod if it is a default-deny. Those of version 0.3 do not.
+pub(crate) fn for_all_pods(mut object: Resource) -> Resource {
+    if is_default_deny(&object)
+        && let Resource::Policy(policy) = &mut object
+        && let Some(body) = &mut Arc::make_mut(policy).spec.kubernetes
+    {
+        body.pod_selector = Some(LabelSelector::default());
     }
-    for policy in changed {
+    object
+}
+
+/// Adds the [`changed`] policies to a plan, after those of the workloads.
+pub(crate) fn write(store: &impl StoreView, policies: Vec<Resource>, plan: &mut Plan) {
+    for policy in policies {
         plan.add_result(policy.key(), "written (workloads that are added later can only use DNS)");
         plan.write(store, policy, Verb::Promote, "default-deny");
-    }
-    if !open_labels.is_empty() {
-        let labels = list_some(open_labels, 10);
-        let text = format!(
-            "pods without a policy stay open, and so do new ones with their labels: {labels}"
-        );
-        plan.warnings.push(Level::Warning.message(text));
     }
 }
 
 /// Warns that the default-deny of a namespace is in force although the user has asked for none.
 pub(crate) fn warn_if_closed(store: &impl StoreView, namespace: &str, plan: &mut Plan) {
-    let names: Vec<String> = in_force(store, namespace).map(|policy| policy.key().name).collect();
+    let policies = stored(store, namespace).into_iter().map(|stored| &stored.object);
+    let in_force = policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect));
+    let names: Vec<String> = in_force.map(|policy| policy.key().name).collect();
     if !names.is_empty() {
         let command =
             Subcommand::Demote.with(names).with(["--to", "monitor"]).in_namespace(namespace);
@@ -160,237 +176,194 @@ pub(crate) fn warn_if_closed(store: &impl StoreView, namespace: &str, plan: &mut
     }
 }
 
-/// Warns of the workloads whose policies in `plan` block nothing, and that a default-deny still blocks.
-pub(crate) fn warn_of_closed_workloads(store: &impl StoreView, plan: &mut Plan) {
-    let mut closed = BTreeMap::<String, BTreeSet<String>>::new();
-    let written: BTreeSet<ResourceKey> = plan.objects().map(Resource::key).collect();
-    for policy in plan.objects().filter(|policy| policy.mode() == Some(Mode::Monitor)) {
-        let namespace = policy.key().namespace;
-        let is_closed = in_force(store, &namespace).any(|closing| {
-            !written.contains(&closing.key())
-                && closing.direction() == policy.direction()
-                && selects_workload(closing, policy)
-        });
-        if is_closed {
-            closed.entry(namespace).or_default().insert(text::peer(&subject(policy)));
-        }
-    }
-    for (namespace, workloads) in closed {
-        let text =
-            format!("the default-deny for new workloads still blocks {}", list_some(workloads, 5));
-        let command = Subcommand::Promote.with([format!("namespace/{namespace}")]);
-        let hint = advice![command, " opens them while they are monitored"];
-        plan.warnings.push(Level::Warning.message(text).with_hint(hint));
-    }
-}
-
-fn in_force<'a>(store: &'a impl StoreView, namespace: &str) -> impl Iterator<Item = &'a Resource> {
-    let policies = stored(store, namespace).into_iter().map(|stored| &stored.object);
-    policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect))
-}
-
-/// The labels of the pods that `selector` leaves out.
-fn excluded_labels(selector: &Selector) -> impl Iterator<Item = (&str, &str)> {
-    selector.requirements.iter().flat_map(|requirement| {
-        let values = match &requirement.operator {
-            Operator::NotIn(values) => Some(values.iter()),
-            _ => None,
-        };
-        values.into_iter().flatten().map(|value| (&*requirement.key, &**value))
-    })
-}
-
-/// Adds the default-deny of the namespaces of `selected` to a promotion, or offers it.
-pub(crate) fn plan(
-    store: &impl StoreView,
-    selected: &[&Stored],
-    traffic: &RecordedTraffic,
-    is_requested: bool,
+/// Warns of the closed workloads that the new policies of `plan` open.
+pub(crate) fn warn_of_opened<'a, S: StoreView>(
+    store: &S,
     plan: &mut Plan,
-) {
-    let mut namespaces: BTreeMap<String, BTreeMap<String, &Resource>> =
-        selected.iter().map(|stored| (stored.object.key().namespace, BTreeMap::new())).collect();
-    for object in store
+    read_index: impl FnOnce() -> Result<Option<&'a Index>, S::Error>,
+) -> Result<(), S::Error> {
+    let opened = plan
         .objects()
-        .iter()
-        .map(|stored| &stored.object)
-        .chain(plan.objects())
-        .filter(|object| !is_default_deny(object))
-    {
-        let key = object.key();
-        if let Some(own) = namespaces.get_mut(&key.namespace) {
-            own.insert(key.name, object);
-        }
-    }
-    let (mut policies, mut obstacles) = (Vec::new(), BTreeMap::new());
-    for (namespace, objects) in namespaces {
-        match other_pods(&traffic.index, &namespace, &objects) {
-            Ok(pods) => {
-                policies.extend(POLICIES.map(|kind| policy(store, &namespace, kind, Some(&pods))));
-            }
-            Err(obstacle) => drop(obstacles.insert(namespace, obstacle)),
-        }
-    }
-    policies.retain(|policy| {
-        store.find(&policy.key()).is_none_or(|stored| !stored.object.has_same_spec(policy))
-    });
-    if !is_requested {
-        return offer(&traffic.index, &policies, plan);
-    }
-    let (denied, _) = find_denied(store.objects(), &policies.iter().collect::<Vec<_>>(), traffic);
-    obstacles.extend(denied.into_iter().map(|denied| (denied.policy.0, Obstacle::Traffic)));
-    for policy in
-        policies.into_iter().filter(|policy| !obstacles.contains_key(&policy.key().namespace))
-    {
-        let key = policy.key();
-        plan.write(store, policy, Verb::Promote, "default-deny");
-        plan.add_result(
-            key,
-            "denies the traffic of new workloads, and leaves the present ones as they are",
+        .filter(|policy| policy.mode() == Some(Mode::Monitor) && closes_pods_of(store, policy));
+    let opened: Vec<_> = opened.collect();
+    if !opened.is_empty() {
+        let others = opening_warnings(store, &opened, read_index()?.unwrap_or(&Index::default()));
+        let names: BTreeSet<_> = opened.iter().map(|policy| text::peer(&subject(policy))).collect();
+        let text = format!(
+            "these were closed as new workloads, and are open while they are monitored: {}",
+            list_some(names, 20)
         );
+        plan.warnings.push(Level::Warning.message(text));
+        plan.warnings.extend(others);
     }
-    plan.warnings.extend(obstacles.iter().map(|(namespace, cause)| {
-        Level::Error.message(format!("no default-deny for {namespace}: {cause}"))
-    }));
+    Ok(())
 }
 
-fn offer(index: &Index, policies: &[Resource], plan: &mut Plan) {
-    let mut namespaces: BTreeSet<String> =
-        policies.iter().map(|policy| policy.key().namespace).collect();
-    for closing in
-        index.policies().filter(|policy| policy.tier.isolates() && policy.subject.pods.is_empty())
-    {
-        namespaces.remove(closing.object.key().0);
-    }
-    if !namespaces.is_empty() && !plan.operations.is_empty() {
-        plan.follow_ups.push(Level::Note.message(format!("each workload of {} has a policy in protect mode; repeat the command with --default-deny so that new ones are not open", list_some(namespaces, 3))));
-    }
-}
-
-/// Selects the pods that none of the `objects` of a namespace is for.
-fn other_pods(
+/// Says what else a default-deny leaves out if the `opened` policies do not protect.
+pub fn opening_warnings(
+    store: &impl StoreView,
+    opened: &[&Resource],
     index: &Index,
-    namespace: &str,
-    objects: &BTreeMap<String, &Resource>,
-) -> Result<LabelSelector, Obstacle> {
-    let selector = |object: &&Resource| {
-        let protects = object.mode_in_force() == Some(Mode::Protect)
-            && object.backend() == Backend::Kubernetes
-            && POLICIES.iter().all(|(name, _)| object.key().name != *name);
-        let selector = object.selector().map(|own| translation::selector(own).0);
-        selector
-            .filter(|own| protects && !own.labels.is_empty())
-            .ok_or_else(|| Obstacle::Open(object.key().name))
-    };
-    let selectors = objects.values().map(selector).collect::<Result<BTreeSet<_>, _>>()?;
-    let namespace = Arc::from(namespace);
-    let mut workloads = index
-        .workload_labels(&namespace)
-        .filter(|(workload, _)| !index.is_host_network(workload))
-        .peekable();
-    workloads.peek().ok_or(Obstacle::NoWorkloads)?;
-    if let Some((open, _)) =
-        workloads.find(|(_, labels)| !selectors.iter().any(|own| own.matches(labels)))
-    {
-        return Err(Obstacle::Open(qualified_name(open)));
-    }
-    let known = selectors.into_iter().map(|selector| selector.labels).collect();
-    Ok(render::selector(&without_pods(Selector::default(), &known, &known)))
-}
-
-/// The labels of the workloads with `policies`, and of all other pods that run or were recorded.
-fn known_pods(
-    traffic: &RecordedTraffic,
-    namespace: &str,
-    mut policies: BTreeSet<Labels>,
-) -> Result<BTreeSet<Labels>, Obstacle> {
-    if policies.contains(&Labels::default()) {
-        return Err(Obstacle::NoLabel("a policy that has no matchLabels".to_owned()));
-    }
-    let (index, name) = (&traffic.index, Arc::from(namespace));
-    let running = index
-        .workload_labels(&name)
-        .filter(|(workload, _)| !index.is_host_network(workload))
-        .map(|(workload, labels)| (labels, qualified_name(workload)));
-    let ends = traffic.edges.iter().flat_map(|edge| [&edge.source, &edge.destination]);
-    let recorded = ends
-        .filter(|end| end.peer.namespace.as_deref() == Some(namespace))
-        .filter_map(|end| Some((end.labels.as_ref()?, text::peer(&render::peer(&end.peer)))));
-    let pods: BTreeMap<&Labels, String> = recorded.chain(running).collect();
-    for (labels, name) in pods {
-        if !policies.iter().any(|known| labels.contains_all(known)) {
-            let lasting = label::stable(labels);
-            if lasting.is_empty() {
-                return Err(Obstacle::NoLabel(name));
-            }
-            policies.insert(lasting);
+) -> Vec<UserMessage> {
+    let keys: BTreeSet<_> = opened.iter().map(|policy| policy.key()).collect();
+    let (mut others, mut texts) = (BTreeSet::new(), BTreeSet::new());
+    for Stored { object, .. } in store.objects() {
+        let Some(closing) =
+            of(object).filter(|closing| closing.policy.mode_in_force() == Mode::Protect)
+        else {
+            continue;
+        };
+        let new = opened.iter().filter_map(|policy| closing.pods_of_neighbor(policy.as_policy()?));
+        let new: BTreeSet<_> = new.filter(|pods| closing.pods().overlaps(pods)).collect();
+        if new.is_empty() || keys.contains(&object.key()) {
+            continue;
         }
-    }
-    Ok(policies)
-}
-
-/// Excludes each of `workloads` by the one label that the fewest `others` have too.
-fn without_pods(
-    mut selector: Selector,
-    workloads: &BTreeSet<Labels>,
-    others: &BTreeSet<Labels>,
-) -> Selector {
-    let mut users = BTreeMap::<(&str, &str), usize>::new();
-    for label in workloads.union(others).flat_map(Labels::iter) {
-        *users.entry(label).or_default() += 1;
-    }
-    let rank = |label: &(&str, &str)| {
-        (std::cmp::Reverse(users[label]), NAME_LABELS.iter().position(|name| *name == label.0))
-    };
-    let selected = workloads.iter().filter(|labels| selector.matches(labels));
-    let mut excluded = BTreeMap::<Arc<str>, BTreeSet<Arc<str>>>::new();
-    for (key, value) in selected.filter_map(|labels| labels.iter().max_by_key(rank)) {
-        excluded.entry(key.into()).or_default().insert(value.into());
-    }
-    if excluded.is_empty() {
-        return selector;
-    }
-    let mut requirements = Vec::new();
-    for requirement in selector.requirements.iter().cloned() {
-        match requirement.operator {
-            Operator::NotIn(values) => {
-                excluded.entry(requirement.key).or_default().extend(values.iter().cloned());
-            }
-            _ => requirements.push(requirement),
+        let namespace = object.key().namespace;
+        let open = &closing.open_pods(policies_in(store, &namespace)) | &new;
+        let excluded = closing.excluded(&open, MAX_PARTS);
+        if excluded != open {
+            texts.insert(format!("so many workloads of {namespace} are open that its default-deny leaves out all pods that share a label with them"));
         }
+        if !store.is_cluster() {
+            texts.insert(format!(
+                "export and apply the default-deny of {namespace} too, or it blocks these pods"
+            ));
+        }
+        let policies = store
+            .objects_in(&namespace)
+            .filter(|policy| policy.as_policy().is_some())
+            .chain(opened.iter().copied());
+        let own: BTreeSet<_> =
+            policies.filter_map(|policy| workload_of(&subject(policy))).collect();
+        let selected =
+            excluded.iter().flat_map(|pods| index.selected_by(&namespace.as_str().into(), pods));
+        others.extend(selected.filter(|workload| !own.contains(workload)));
     }
-    requirements.extend(excluded.into_iter().map(|(key, values)| Requirement {
-        key,
-        operator: Operator::NotIn(values.into_iter().collect()),
-    }));
-    selector.requirements = requirements.into_iter().collect();
-    selector
+    if !others.is_empty() {
+        texts.insert(format!(
+            "the same labels also open these: {}",
+            list_some(others.iter().map(qualified_name), 20)
+        ));
+    }
+    texts.into_iter().map(|text| Level::Warning.message(text)).collect()
 }
 
-/// The stored policy in protect mode, or a new one. It keeps its rules, and without `pods` its selector.
-fn policy(
+/// Names the workloads that the default-deny of a namespace does not select, and what closes them.
+/// `new` are policies that are not stored yet.
+pub fn missed_workloads(
     store: &impl StoreView,
     namespace: &str,
-    (name, direction): (&str, Direction),
-    pods: Option<&LabelSelector>,
-) -> Resource {
-    let key = ResourceKey::policy(namespace, name);
-    let policy = match store.find(&key) {
-        Some(stored) => stored.object.clone(),
-        None => {
-            new_policy::without_rules(key, Backend::Kubernetes, direction, LabelSelector::default())
-        }
-    };
-    let policy = new_policy::in_mode(policy, Mode::Protect);
-    pods.map_or_else(|| policy.clone(), |pods| with_selector(&policy, pods.clone()))
+    new: &[Resource],
+    index: &Index,
+) -> Option<Advice> {
+    let policies = stored(store, namespace).into_iter().filter_map(|stored| of(&stored.object));
+    let missed: BTreeSet<Workload> = policies
+        .flat_map(|closing| {
+            closing.missed_workloads(
+                policies_in(store, namespace).chain(new.iter().filter_map(Resource::as_policy)),
+                index,
+            )
+        })
+        .collect();
+    advise_on_missed(&Vec::from_iter(missed))
 }
 
-fn with_selector(policy: &Resource, pods: LabelSelector) -> Resource {
-    let mut changed = policy.clone();
-    if let Resource::Policy(policy) = &mut changed
-        && let Some(body) = &mut Arc::make_mut(policy).spec.kubernetes
-    {
-        body.pod_selector = Some(pods);
+/// Keeps the workloads open whose policies `plan` turns into proposals, and writes each default-deny
+/// before the other policies.
+pub(crate) fn prepare_opening(store: &impl StoreView, plan: &mut Plan) {
+    let mut demoted = BTreeMap::<ResourceKey, Vec<_>>::new();
+    for proposal in plan.objects().filter(|object| object.as_proposal().is_some()) {
+        let (ResourceKey { namespace, name, .. }, Some(direction)) =
+            (proposal.key(), proposal.direction())
+        else {
+            continue;
+        };
+        demoted.entry(key(&namespace, direction)).or_default().push((name, pods_of(proposal)));
     }
-    changed
+    for (key, proposals) in demoted {
+        let is_written =
+            plan.objects().any(|object| [&key, &key.counterpart()].contains(&&object.key()));
+        if let Some(stored) = store.find(&key).filter(|_| !is_written)
+            && let Some(closing) = of(&stored.object)
+        {
+            let open = closing.open_proposals().into_iter().chain(proposals).collect();
+            plan.operations.push(stored.replace(closing.with_open_proposals(&open)));
+        }
+    }
+    plan.operations.sort_by_key(|change| !change.object().is_some_and(is_default_deny));
+}
+
+/// Removes the proposals that `plan` promotes from those that a default-deny leaves open.
+pub(crate) fn forget_promoted(store: &impl StoreView, plan: &mut Plan) {
+    let written: BTreeSet<_> = plan.objects().map(Resource::key).collect();
+    for stored in store.objects() {
+        let Some(closing) = of(&stored.object) else { continue };
+        let (key, mut open) = (stored.object.key(), closing.open_proposals());
+        let promoted = open
+            .extract_if(.., |name, _| written.contains(&ResourceKey::policy(&*key.namespace, name)))
+            .count();
+        if promoted > 0 && !written.contains(&key) {
+            plan.operations.push(stored.replace(closing.with_open_proposals(&open)));
+        }
+    }
+}
+
+/// Fails if a person has added rules to a default-deny that does not select every pod yet.
+pub(crate) fn refuse_added_rules(
+    store: &impl StoreView,
+    namespace: &str,
+) -> Result<(), RequestError> {
+    for Stored { object, .. } in stored(store, namespace) {
+        let Some((model, _)) = object.translate().filter(|_| !pods_of(object).is_empty()) else {
+            continue;
+        };
+        let lookups: Vec<_> = object
+            .evidence()
+            .iter()
+            .filter_map(|rule| rule.port)
+            .chain([cluster_dns::PORT])
+            .collect();
+        let is_for_lookups = |rule: &Rule| {
+            let allowed = rule.transports(&[]);
+            Protocol::ALL
+                .into_iter()
+                .flat_map(|protocol| allowed.ports(protocol))
+                .cloned()
+                .flatten()
+                .all(|port| lookups.contains(&port))
+        };
+        if admits_clients(&model) || !model.egress.iter().flatten().all(is_for_lookups) {
+            return Err(RequestError::new(
+                format!(
+                    "the rules that were added to the {} would apply to every pod",
+                    object.key()
+                ),
+                "move them to a NetworkPolicy of your own, and repeat the command",
+            ));
+        }
+    }
+    Ok(())
+}
+
+/// A default-deny in monitor mode. It allows only lookups and probes.
+fn new(namespace: &str, direction: Direction, infrastructure: &Infrastructure<'_>) -> Resource {
+    let mut policy = new_policy::without_rules(
+        key(namespace, direction),
+        Backend::Kubernetes,
+        direction,
+        LabelSelector::default(),
+    );
+    infrastructure.add_to(&mut policy);
+    policy
+}
+
+fn of(object: &Resource) -> Option<DefaultDeny<'_>> {
+    DefaultDeny::of(object.as_policy()?)
+}
+
+fn policies_in<'a>(
+    store: &'a impl StoreView,
+    namespace: &str,
+) -> impl Iterator<Item = &'a WorkloadNetworkPolicy> {
+    store.objects_in(namespace).filter_map(Resource::as_policy)
 }

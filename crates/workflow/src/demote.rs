@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use netenf_analysis::connection::bypass;
 use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
+use netenf_api::metadata::default_deny_of;
 use netenf_api::{Mode, UncoveredReason};
 use netenf_objects::Index;
 use netenf_proposals::advice;
@@ -14,6 +15,7 @@ use netenf_proposals::lifecycle::{
 use netenf_proposals::merge::merge_leftover_proposal;
 use netenf_proposals::text::{Command, Subcommand, describe_unexpected_denials, pluralize};
 
+use crate::default_deny::{is_default_deny, prepare_opening};
 use crate::message::{Level, RequestError, UserMessage};
 use crate::peer_selector::peer_selector;
 use crate::plan::{Plan, UndoCommands};
@@ -39,12 +41,14 @@ pub fn demote<S: StoreView>(
         );
     }
     warn_newly_denied(store, &undo.values().flatten().collect(), &mut plan)?;
+    prepare_opening(store, &mut plan);
     plan.add_undo(store, &undo);
     Ok(plan)
 }
 
 /// Warns of those `policies` whose pods would be denied more once they no longer protect.
 pub fn isolation_warnings<'a>(
+    store: &impl StoreView,
     policies: impl Iterator<Item = &'a Resource>,
     index: &Index,
 ) -> Vec<UserMessage> {
@@ -56,7 +60,10 @@ pub fn isolation_warnings<'a>(
             .message(format!("when {own} no longer protects, {other} still isolates its pods, and blocks what it does not allow"))
             .with_hint("apply a policy that allows these pods what they need")
     };
-    bypass::still_isolated(index, &ending, &[]).into_iter().map(warning).collect()
+    let closing = store.objects().iter().filter(|stored| is_default_deny(&stored.object));
+    let closing: Vec<_> =
+        closing.filter_map(|stored| Some(Arc::new(stored.object.translate()?.0))).collect();
+    bypass::still_isolated(index, &ending, &closing).into_iter().map(warning).collect()
 }
 
 fn demote_policy<S: StoreView>(
@@ -131,7 +138,7 @@ fn warn_newly_denied<S: StoreView>(
     plan: &mut Plan,
 ) -> Result<(), S::Error> {
     let mut before = monitored_policies(store.objects());
-    before.retain(|policy| policy.mode == Mode::Protect);
+    before.retain(|policy| policy.mode == Mode::Protect && default_deny_of(&policy.name).is_none());
     let mut after = before.clone();
     after.retain(|policy| {
         !demoted.contains(&ResourceKey::policy(&*policy.namespace, &*policy.name))

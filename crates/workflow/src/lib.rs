@@ -23,12 +23,14 @@ mod learning;
 mod message;
 mod namespace;
 mod new_policy;
+mod own_policy;
 mod peer_selector;
 mod plan;
 mod preflight_report;
 mod promote;
 mod prune;
 mod relearn;
+mod release_policies;
 mod rollback;
 mod selection;
 mod store_view;
@@ -42,14 +44,15 @@ pub use acknowledge::{AcknowledgeRequest, acknowledge};
 pub use allow::{AllowBy, AllowRequest, allow, allow_between};
 pub use confirm::confirm;
 pub use decide::decide;
+pub use default_deny::{missed_workloads, opening_warnings};
 pub use demote::{demote, isolation_warnings};
 pub use identifier::find_denied_connection;
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
 pub use namespace::{
-    NamespacePlan, UnnamedServers, confirm_namespace, monitor_namespace, protect_namespace,
-    turn_on_dns_proxy, undecided_in_namespace,
+    NamespacePlan, UnnamedServers, allow_future_targets, confirm_namespace, monitor_namespace,
+    protect_namespace, turn_on_dns_proxy, undecided_in_namespace,
 };
 pub use netenf_proposals::connection::{
     ConnectionGroup, ConnectionKey, Opening, group_by_connection,
@@ -59,6 +62,7 @@ pub use preflight_report::preflight_warnings;
 pub use promote::{PromoteRequest, promote};
 pub use prune::{PruneRequest, prune};
 pub use relearn::relearn;
+pub use release_policies::is_protected;
 pub use rollback::rollback;
 pub use selection::ConnectionRef;
 pub use store_view::StoreView;

@@ -7,30 +7,36 @@ use std::collections::BTreeSet;
 
 use netenf_analysis::coverage::NamespaceCoverage;
 use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
-use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Backend, Mode};
-use netenf_learn::ClusterLookup as _;
 use netenf_learn::wording::list_some;
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::connection::{End, Opening};
 use netenf_proposals::lifecycle::{self, DenyAll, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::text::{self, Subcommand, pluralize};
+use netenf_proposals::text::Subcommand;
 
 use crate::acknowledge::with_decision;
 use crate::allow::{AllowBy, RuleWriter};
 use crate::default_deny::{self, is_default_deny};
-use crate::message::{Level, RequestError};
+use crate::message::RequestError;
 use crate::plan::Plan;
 use crate::promote::{Candidate, Preflight, PromoteRequest, Promotion, promote_selected};
+use crate::release_policies::is_protected;
 use crate::store_view::StoreView;
 use crate::table::{Connection, Entry, Evaluation, Table};
 
+mod closing;
 mod dns_proxy;
+mod future_targets;
 mod missing_policy;
+mod release;
 mod summary;
 
+use closing::Closing;
 pub use dns_proxy::{UnnamedServers, turn_on_dns_proxy};
+pub use future_targets::allow_future_targets;
 use missing_policy::MissingPolicies;
 
 /// Why the other end of a connection is marked as decided too.
@@ -47,6 +53,10 @@ pub struct NamespacePlan {
     pub missing_time: i64,
     /// The workloads for which Cilium's DNS proxy would show the names of outside servers.
     pub unnamed_servers: Vec<UnnamedServers>,
+    /// The scrapers and ingress controllers that could not reach a future target.
+    pub discovering: Vec<Workload>,
+    /// Whether it is only about what is new in a release.
+    pub is_release: bool,
 }
 
 /// Promotes the proposals of a namespace to monitor mode, and creates the policies that it lacks.
@@ -92,9 +102,10 @@ pub fn monitor_namespace<S: StoreView>(
         plan.add_result(policy.key(), "created without a proposal (monitor)");
         plan.write(store, policy.clone(), Verb::Promote, "to monitor");
     }
-    plan.warnings.extend(summary::warnings(&traffic.index, &all));
-    open_for_monitoring(store, namespace, &all, &mut plan);
-    Ok(NamespacePlan { plan, undecided, missing_time, unnamed_servers })
+    plan.warnings.extend(summary::warnings(&traffic.index, &all, &undecided));
+    plan.warnings.extend(summary::shared_labels(store, &traffic.index, &policies));
+    default_deny::warn_of_opened(store, &mut plan, || Ok(Some(&traffic.index)))?;
+    Ok(NamespacePlan { plan, undecided, missing_time, unnamed_servers, ..NamespacePlan::default() })
 }
 
 /// The connections that the proposals and policies of a namespace block or would block, and that
@@ -119,9 +130,19 @@ pub fn protect_namespace<S: StoreView>(
     traffic: &RecordedTraffic,
 ) -> Result<NamespacePlan, S::Error> {
     refuse_dns_namespace(&traffic.index, namespace)?;
-    let stored = objects_of(store, namespace);
-    let missing = MissingPolicies::find(store, traffic, namespace)?;
-    require_monitored(store, namespace, &stored, &missing.policies, request)?;
+    if let Some(release) = &traffic.release {
+        release::require_namespace(release)?;
+        // An interrupted promotion may have written no default-deny yet.
+        let lacks_default_deny = request.adds_default_deny
+            && default_deny::stored(store, namespace).len() < 2
+            && store.objects_in(namespace).all(|object| object.backend() == Backend::Kubernetes);
+        if is_protected(store, namespace) && !lacks_default_deny {
+            return Ok(release::prepare(store, request, traffic, release)?);
+        }
+    }
+    let mut stored = objects_of(store, namespace);
+    let Closing { policies: new, default_deny, warnings } =
+        Closing::new(store, namespace, request, traffic, &mut stored)?;
     refuse_suspended(store, namespace, &stored)?;
     request.check_ids(&stored)?;
     let request = PromoteRequest { deny_all: DenyAll::Accept, ..request.clone() };
@@ -143,13 +164,18 @@ pub fn protect_namespace<S: StoreView>(
         .zip(promotions.iter())
         .map(|(object, promotion)| Candidate { object, policy: &promotion.policy })
         .collect();
-    let all: Vec<_> =
-        promotions.iter().map(|promotion| &promotion.policy).chain(protecting).collect();
+    let all: Vec<_> = promotions
+        .iter()
+        .map(|promotion| &promotion.policy)
+        .chain(protecting)
+        .chain(&new)
+        .chain(&default_deny)
+        .collect();
     let evaluation = Evaluation::new(&all, store.objects(), traffic);
     let Preflight { checks, warnings: notes } =
         request.check(store, traffic, &evaluation, &candidates);
-    let mut plan = Plan { notes, warnings: missing.warnings, ..Plan::default() };
-    plan.warnings.extend(summary::warnings(&traffic.index, &neighbors));
+    let mut plan = Plan { notes, warnings, ..Plan::default() };
+
     let has_flows = neighbors.iter().copied().any(has_flows);
     for (object, mut checks) in watched.iter().zip(checks) {
         if !has_flows {
@@ -161,27 +187,38 @@ pub fn protect_namespace<S: StoreView>(
     preflight::merge_restart_hints(
         watched.iter().zip(plan.checks.iter_mut().map(|(_, checks)| checks)),
     );
-    let undecided = evaluation.table.undecided(is_among(store, namespace, &neighbors));
+    let undecided = evaluation.table.undecided(is_among(store, namespace, &all));
+    plan.warnings.extend(summary::warnings(&traffic.index, &neighbors, &undecided));
+    let closed_now = neighbors
+        .iter()
+        .copied()
+        .filter(|policy| policy.mode() == Some(Mode::Monitor) || !default_deny.is_empty());
+    let discovering = future_targets::find(traffic, closed_now)
+        .into_iter()
+        .map(|(workload, _)| workload)
+        .collect();
     if undecided.is_empty() && !plan.has_errors() {
         copy_decisions(store, &evaluation.table, &mut promotions)?;
         for promotion in promotions {
             plan.add_result(promotion.policy.key(), "promoted (protect)");
             plan.replace(store, promotion.stored, promotion.policy, Verb::Promote, "to protect");
         }
+        for policy in new {
+            plan.add_result(policy.key(), "created (protect)");
+            plan.write(store, policy, Verb::Promote, "to protect");
+        }
         if request.revert_after.is_some() {
-            let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
+            let warnings = crate::isolation_warnings(store, plan.objects(), &traffic.index);
             plan.warnings.extend(warnings);
         }
         if !request.adds_default_deny {
             default_deny::warn_if_closed(store, namespace, &mut plan);
-        } else if missing.backend == Backend::Kubernetes {
-            let limit = request.revert_after;
-            default_deny::close_new_workloads(store, namespace, traffic, limit, &mut plan);
         }
+        default_deny::write(store, default_deny, &mut plan);
     }
     let missing_time =
         missing_time(traffic, &watched.iter().collect::<Vec<_>>(), &request.requirements);
-    Ok(NamespacePlan { plan, undecided, missing_time, ..NamespacePlan::default() })
+    Ok(NamespacePlan { plan, undecided, missing_time, discovering, ..NamespacePlan::default() })
 }
 
 /// Ends the trial of a namespace, unless it has blocked an undecided connection or was not watched.
@@ -228,6 +265,8 @@ pub fn confirm_namespace(
         require_protecting(namespace, &stored)?;
         refuse_suspended(store, namespace, &stored)?;
         plan = crate::confirm(store, &stored)?;
+        plan.warnings
+            .extend(crate::table_gap::warn_of_losses(stored.iter().map(|stored| &stored.object)));
         plan.warnings.extend(crate::table_warnings(traffic, namespace));
     }
     Ok(NamespacePlan { plan, undecided, ..NamespacePlan::default() })
@@ -272,39 +311,6 @@ fn refuse_dns_namespace(index: &Index, namespace: &str) -> Result<(), RequestErr
     ))
 }
 
-/// Takes the workloads that have `policies` out of the default-deny, which would block what these
-/// only monitor.
-fn open_for_monitoring(
-    store: &impl StoreView,
-    namespace: &str,
-    policies: &[&Resource],
-    plan: &mut Plan,
-) {
-    let labels = default_deny::labels_of_workloads(policies.iter().copied(), namespace);
-    let mut opened = BTreeSet::new();
-    for Stored { object: closing, .. } in default_deny::stored(store, namespace) {
-        let changed = default_deny::leaving_out(closing, &labels, &labels);
-        if changed == *closing {
-            continue;
-        }
-        let was_closed = |policy: &&&Resource| {
-            closing.mode_in_force() == Some(Mode::Protect)
-                && policy.mode() == Some(Mode::Monitor)
-                && default_deny::selects_workload(closing, policy)
-        };
-        opened
-            .extend(policies.iter().filter(was_closed).map(|policy| text::peer(&subject(policy))));
-        plan.write(store, changed, Verb::Promote, "leaves out the monitored workloads");
-    }
-    if !opened.is_empty() {
-        let names = list_some(opened, 5);
-        let text = format!(
-            "these were closed as new workloads, and are open while they are monitored: {names}"
-        );
-        plan.warnings.push(Level::Warning.message(text));
-    }
-}
-
 /// Fails if some of the policies are in monitor mode, to which the end of a trial returns them.
 fn require_protecting(namespace: &str, policies: &[&Stored]) -> Result<(), RequestError> {
     let monitoring = policies.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
@@ -337,33 +343,6 @@ fn refuse_suspended(
     Err(RequestError::new(
         format!("policies of {namespace} are suspended, and block nothing"),
         advice!["resume them with ", command],
-    ))
-}
-
-/// Fails unless every workload and direction has a policy.
-fn require_monitored(
-    store: &impl StoreView,
-    namespace: &str,
-    stored: &[&Stored],
-    missing: &[Resource],
-    request: &PromoteRequest,
-) -> Result<(), RequestError> {
-    let objects = stored.iter().map(|stored| &stored.object);
-    let unmonitored = objects.filter(|object| object.as_proposal().is_some()).chain(missing);
-    let names: BTreeSet<String> = unmonitored.map(|object| object.key().name).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-    let command =
-        request.with_objects(Subcommand::Promote.with([format!("namespace/{namespace}")]));
-    let wait = if store.is_cluster() { ", and let the agent watch them" } else { "" };
-    Err(RequestError::new(
-        format!(
-            "namespace {namespace} has {} without a monitoring policy: {}",
-            pluralize(names.len(), "direction"),
-            list_some(names, 3)
-        ),
-        advice!["run ", command, format!(" first{wait}")],
     ))
 }
 

@@ -4,18 +4,27 @@ use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicySpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta};
+use netenf_analysis::preflight::enforcer_of;
 use netenf_api::{
     Backend, Direction, IstioPolicySpec, Mode, TargetRef, WorkloadNetworkPolicy,
     WorkloadNetworkPolicyProposalSpec,
 };
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::Workload;
-use netenf_learn::name::policy_name;
+use netenf_learn::name::{policy_name, short_hash};
+use netenf_objects::{Enforcer, Index};
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::render;
+use netenf_proposals::text::selector_text;
+
+use crate::own_policy;
+use crate::store_view::StoreView;
 
 mod infrastructure;
 
 pub(crate) use infrastructure::Infrastructure;
+
+pub(crate) const DIRECTIONS: [Direction; 2] = [Direction::Egress, Direction::Ingress];
 
 /// The key that learning gives to the policy of a workload.
 pub(crate) fn key_for(workload: &Workload, direction: Direction) -> ResourceKey {
@@ -72,4 +81,48 @@ pub(crate) fn in_mode(mut policy: Resource, mode: Mode) -> Resource {
         Arc::make_mut(policy).spec.mode = mode;
     }
     policy
+}
+
+/// Renames a new policy if the workload has one for its former labels. That one stays, for a rollback.
+pub(crate) fn avoid_stored_name(
+    store: &impl StoreView,
+    workload: &Workload,
+    policy: &mut Resource,
+) {
+    if let (Some(_), Some(direction), Some(pods)) =
+        (store.find(&policy.key()), policy.direction(), policy.selector())
+    {
+        let name = format!("{}-{}", workload.name, short_hash(&selector_text(pods))).into();
+        policy.metadata_mut().name =
+            Some(key_for(&Workload { name, ..workload.clone() }, direction).name);
+    }
+}
+
+/// The directions for which a backend has policies.
+pub(crate) const fn directions(backend: Backend) -> &'static [Direction] {
+    match backend {
+        Backend::Kubernetes => &DIRECTIONS,
+        Backend::Istio => &[Direction::Ingress],
+    }
+}
+
+/// A policy without rules, or why none can close this direction.
+pub(crate) fn closing_policy(
+    index: &Index,
+    workload: &Workload,
+    backend: Backend,
+    direction: Direction,
+) -> Result<Resource, &'static str> {
+    if index.is_host_network(workload) {
+        return Err("on the host's network");
+    }
+
+    let selector = own_policy::selector(index, workload);
+    let selector = render::selector(&selector.ok_or("no label selects its pods")?);
+    let policy = for_workload(workload, backend, direction, selector);
+    let enforcer = enforcer_of(index, &policy, Enforcer::Unknown);
+    if backend == Backend::Istio && matches!(enforcer, Enforcer::Absent { .. }) {
+        return Err("outside the mesh");
+    }
+    Ok(policy)
 }

@@ -1,10 +1,11 @@
 //! Finds the labels by which a rule selects the pods of a peer.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_analysis::recorded_traffic;
+use netenf_analysis::{fit, recorded_traffic};
 use netenf_api::{PeerRef, Provenance};
-use netenf_learn::PeerKind;
+use netenf_learn::{PeerKind, Workload};
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::peer::has_pods;
 
 use crate::store_view::StoreView;
 
@@ -40,4 +41,9 @@ pub(crate) fn is_for(object: &Resource, peer: &PeerRef) -> bool {
             Some(target.workload_kind()) == peer.kind.as_deref()
                 && Some(&target.name) == peer.name.as_ref()
         })
+}
+
+/// The workload at an end, if policies of this cluster can select its pods.
+pub fn workload_of(peer: &PeerRef) -> Option<Workload> {
+    fit::workload_of(peer).filter(|_| has_pods(peer))
 }

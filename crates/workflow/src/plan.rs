@@ -110,7 +110,9 @@ impl Plan {
         summary: impl Into<String>,
     ) {
         if store.is_cluster() {
-            self.warnings.extend(warn_of_sync(&stored.object, &object));
+            self.warnings.extend(
+                warn_of_sync(&stored.object, &object).filter(|_| !store.writes_manifests()),
+            );
         }
         self.record(store, object.clone(), verb, summary);
         self.operations.push(stored.replace(object));
@@ -133,7 +135,9 @@ impl Plan {
             Arc::make_mut(policy).status = None;
         }
         self.record(store, policy.clone(), verb, summary);
-        if decided.evidence().iter().any(|rule| rule.effective_at.is_some()) {
+        let is_decided = decided.evidence().iter().any(|rule| rule.effective_at.is_some())
+            || (store.is_cluster() && decided.uncovered().iter().any(|item| item.accepted));
+        if is_decided {
             Decisions::between(&policy, &decided).annotate(&mut policy);
         }
         self.operations.push(Change::Create(policy));
@@ -155,7 +159,7 @@ impl Plan {
     }
 
     pub(crate) fn add_undo(&mut self, store: &impl StoreView, undo: &UndoCommands) {
-        if !store.is_dry_run() {
+        if !store.is_dry_run() && !store.writes_manifests() {
             let commands = undo.iter().flat_map(|(verb, keys)| commands_for(verb, keys));
             let texts = commands.map(|command| advice!["undo with ", command]);
             self.follow_ups.extend(texts.map(|text| Level::Info.message(text)));

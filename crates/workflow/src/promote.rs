@@ -91,11 +91,12 @@ pub fn promote<S: StoreView>(
     read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
 ) -> Result<Plan, S::Error> {
     let mut plan = promote_selected(store, selected, request, read_traffic)?;
-    default_deny::warn_of_closed_workloads(store, &mut plan);
+    default_deny::warn_of_opened(store, &mut plan, || store.cluster_objects())?;
+    default_deny::forget_promoted(store, &mut plan);
     Ok(plan)
 }
 
-/// [`promote`], for a caller that takes the workloads out of the default-deny.
+/// [`promote`], for a caller that says which workloads it opens.
 pub(crate) fn promote_selected<S: StoreView>(
     store: &S,
     selected: &[&Stored],
@@ -147,7 +148,7 @@ pub(crate) fn promote_selected<S: StoreView>(
     let Some(traffic) = &traffic else { return Ok(plan) };
     // A trial gets no default-deny. When it ends, another policy may still isolate the pods.
     if request.revert_after.is_some() {
-        let warnings = crate::isolation_warnings(plan.objects(), &traffic.index);
+        let warnings = crate::isolation_warnings(store, plan.objects(), &traffic.index);
         plan.warnings.extend(warnings);
     } else {
         default_deny::plan(store, selected, traffic, request.adds_default_deny, &mut plan);

@@ -13,6 +13,7 @@ use netenf_proposals::lifecycle::{ResourceKey, is_id_match};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
+use crate::changes::Changes;
 use crate::message::RequestError;
 use crate::store_view::StoreView;
 use crate::table::{Connection, Row, Table, workload_of};
@@ -39,7 +40,9 @@ pub(crate) struct Selection<'a, S> {
     store: &'a S,
     index: &'a Index,
     pub(crate) table: Table,
-    /// Only the ID of a scan has several rows.
+    /// The policies that are not stored yet.
+    pub(crate) changes: Changes,
+    /// Only the IDs of a scan and of a client without labels have several rows.
     by_id: BTreeMap<String, Vec<ConnectionKey>>,
 }
 
@@ -55,7 +58,11 @@ impl ConnectionRef {
 
 impl<'a, S: StoreView> Selection<'a, S> {
     /// Without `traffic` it has only the rows that a status lists.
-    pub(crate) fn new(store: &'a S, index: &'a Index, traffic: Option<&RecordedTraffic>) -> Self {
+    pub(crate) fn new(
+        store: &'a S,
+        index: &'a Index,
+        traffic: Option<&RecordedTraffic>,
+    ) -> Result<Self, RequestError> {
         let objects = store.objects().iter().map(|stored| &stored.object);
         let edges = traffic.map_or(&[][..], |traffic| &traffic.edges);
         let mut table = Table::with_labels(objects.clone(), index, edges);
@@ -75,6 +82,9 @@ impl<'a, S: StoreView> Selection<'a, S> {
         for key in table.rows().keys() {
             by_id.insert(key.id(), vec![key.clone()]);
             by_id.entry(key.scan_id()).or_default().push(key.clone());
+            if table.lacks_labels(&key.client) {
+                by_id.entry(key.client_id()).or_default().push(key.clone());
+            }
         }
         // Messages about an unexpected denial name its peer as the source does.
         for policy in objects {
@@ -85,7 +95,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
                 );
             }
         }
-        Self { store, index, table, by_id }
+        Ok(Self { store, index, table, changes: Changes::new(store, traffic)?, by_id })
     }
 
     /// The full ID and the rows of a connection, with an entry for each end that may deny them.
@@ -122,7 +132,9 @@ impl<'a, S: StoreView> Selection<'a, S> {
     /// The row with entries for the ends that deny it and do not list it.
     pub(crate) fn with_both_ends(&self, row: &Row) -> Row {
         let mut row = row.clone();
-        unlisted::add_entries(self.store, self.index, &mut row);
+        row.entries
+            .extend(self.table.other_runs(&row.key()).flat_map(|other| other.entries.clone()));
+        unlisted::add_entries(self.store, &self.changes, self.index, &mut row);
         row
     }
 

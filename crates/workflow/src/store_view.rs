@@ -4,7 +4,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Violation;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_proposals::lifecycle::{Refusal, ResourceKey, Revision, Stored};
+use netenf_proposals::lifecycle::{Refusal, Resource, ResourceKey, Revision, Stored};
 
 use crate::message::RequestError;
 
@@ -21,6 +21,11 @@ pub trait StoreView {
 
     /// Whether the store is a cluster.
     fn is_cluster(&self) -> bool;
+
+    /// Whether the plan is written to manifests instead of the store.
+    fn writes_manifests(&self) -> bool {
+        false
+    }
 
     /// Whether the plan will only be shown.
     fn is_dry_run(&self) -> bool;
@@ -68,6 +73,16 @@ pub trait StoreView {
     /// Whether the user may read and change the policies of a namespace.
     fn may_change(&self, _namespace: &str) -> bool {
         true
+    }
+
+    /// The proposals and policies of a namespace.
+    fn objects_in<'a>(&'a self, namespace: &str) -> impl Iterator<Item = &'a Resource> + Clone {
+        let all = self.objects();
+        let start = all.partition_point(|stored| {
+            stored.object.metadata().namespace.as_deref() < Some(namespace)
+        });
+        let rest = all[start..].iter().map(|stored| &stored.object);
+        rest.take_while(move |object| object.metadata().namespace.as_deref() == Some(namespace))
     }
 
     /// The object with this key.

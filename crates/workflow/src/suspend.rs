@@ -13,6 +13,7 @@ use netenf_objects::Index;
 use netenf_proposals::lifecycle::{ResourceKey, State, Stored};
 use netenf_proposals::text::{Command, Subcommand, pluralize};
 
+use crate::default_deny;
 use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
@@ -56,7 +57,10 @@ pub fn suspend(
             advice![Command::from(Subcommand::Get).in_all_namespaces(), " lists the policies"],
         ));
     }
-    crate::default_deny::warn_of_closed_workloads(store, &mut plan);
+    let warnings =
+        default_deny::opening_warnings(store, &plan.objects().collect::<Vec<_>>(), index);
+    plan.warnings.extend(warnings);
+    default_deny::prepare_opening(store, &mut plan);
     if !store.is_cluster() {
         plan.follow_ups.push(
             Level::Note.message("this changes only the folder; delete the exported NetworkPolicies in the cluster, or suspend there"),
@@ -93,6 +97,8 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
             ],
         ));
     }
+    plan.operations
+        .sort_by_key(|change| change.object().is_some_and(default_deny::is_default_deny));
     Ok(plan)
 }
 

@@ -7,15 +7,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::monitor::DeniedTraffic;
 use netenf_analysis::preflight::{DeniedDeclaration, KnownConnections, Outlook, find_uncovered};
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Release};
 use netenf_analysis::violation_list::ListedViolation;
-use netenf_api::{Mode, Violation};
+use netenf_api::{Backend, Mode, Violation};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::{Diagnostic, Index};
-use netenf_proposals::connection::{ConnectionKey, KeptBlocked, peers_of_item, peers_of_violation};
+use netenf_proposals::connection::{
+    ConnectionKey, End, KeptBlocked, peers_of_item, peers_of_violation,
+};
+use netenf_proposals::default_deny::is_default_deny;
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
+use netenf_proposals::render;
 
-use crate::default_deny::is_default_deny;
+use crate::own_policy;
+pub use crate::peer_selector::workload_of;
 
 mod connection;
 mod cut;
@@ -23,6 +28,7 @@ mod dropped;
 mod entry;
 mod evidence;
 mod hidden_network;
+mod jobs;
 mod row;
 mod uncovered;
 
@@ -32,7 +38,6 @@ pub use cut::CutViolations;
 pub(crate) use dropped::dropped_with_id;
 pub use dropped::{allow_into, group_drops};
 pub(crate) use entry::{Entry, Listing};
-pub use evidence::workload_of;
 pub(crate) use row::Row;
 pub use uncovered::UncoveredConnections;
 
@@ -41,6 +46,8 @@ pub use uncovered::UncoveredConnections;
 pub struct Table {
     rows: BTreeMap<ConnectionKey, Row>,
     pub(crate) kept_blocked: KeptBlocked,
+    /// The workloads that no NetworkPolicy can select.
+    unlabeled: BTreeSet<End>,
 }
 
 /// The table as it would be if some policies protected, and the verdicts behind its rows.
@@ -60,7 +67,50 @@ impl<'a> Evaluation<'a> {
         stored: &[Stored],
         traffic: &'a RecordedTraffic,
     ) -> Self {
-        let RecordedTraffic { index, edges, declared, unchecked, .. } = traffic;
+        let RecordedTraffic { edges: recorded, declared, unchecked, .. } = traffic;
+        Self::of_known(
+            policies,
+            stored,
+            traffic,
+            KnownConnections { recorded, declared, unchecked },
+        )
+    }
+
+    /// The same for what is new in a `release`. The table has no other rows.
+    pub(crate) fn of_release(
+        policies: &[&Resource],
+        stored: &[Stored],
+        traffic: &'a RecordedTraffic,
+        release: &'a Release,
+    ) -> Self {
+        let Release { declared, unchecked, inherited, .. } = release;
+        let known = KnownConnections { recorded: &traffic.edges, declared, unchecked };
+        let mut evaluation = Self::of_known(policies, stored, traffic, known);
+        let rows = &mut evaluation.table.rows;
+        for (new, old) in inherited {
+            // Only recorded connections have a count.
+            let was_denied = rows.get(old).is_some_and(|row| row.count() > 0);
+            if let Some(row) = rows.get_mut(new).filter(|_| !was_denied) {
+                row.origin.get_or_insert_with(|| {
+                    if new == old {
+                        "allowed for the former labels".to_owned()
+                    } else {
+                        format!("follows from {old}")
+                    }
+                });
+            }
+        }
+        rows.retain(|_, row| row.origin.is_some());
+        evaluation
+    }
+
+    fn of_known(
+        policies: &[&Resource],
+        stored: &[Stored],
+        traffic: &'a RecordedTraffic,
+        known: KnownConnections<'a>,
+    ) -> Self {
+        let RecordedTraffic { index, edges, .. } = traffic;
         let name = |ResourceKey { namespace, name, .. }| (namespace, name);
         let by_name: BTreeMap<_, _> =
             policies.iter().map(|policy| (name(policy.key()), *policy)).collect();
@@ -72,6 +122,21 @@ impl<'a> Evaluation<'a> {
         let mut denied = BTreeMap::<_, Vec<_>>::new();
         for found in found {
             let policy = by_name[&found.policy];
+            let ObservedEdge { source, destination, .. } = &found.edge;
+            let (subject, _) =
+                render::learned_direction(found.direction).subject_and_peer(source, destination);
+            // A workload with policies of its own had other labels at that time.
+            if is_default_deny(policy)
+                && own_policy::find(
+                    policies.iter().copied(),
+                    index,
+                    &render::peer(&subject.peer),
+                    found.direction,
+                )
+                .is_some()
+            {
+                continue;
+            }
             if find_uncovered(policy.uncovered(), &found).is_none()
                 && let Some(violation) = cut::unlisted_violation(policy, &found, Mode::Monitor)
             {
@@ -82,13 +147,13 @@ impl<'a> Evaluation<'a> {
 
         table.add_cut_drops(policies, stored, traffic);
 
-        let known = KnownConnections { recorded: edges, declared, unchecked };
         let outlook = Outlook::new(stored, policies, index, known);
-        for DeniedDeclaration { declaration, policy } in outlook.denied_declarations(declared) {
+        for DeniedDeclaration { declaration, policy } in outlook.denied_declarations(known.declared)
+        {
             let Some(row) = evidence::declared_row(declaration, index) else { continue };
             let policy = by_name[policy];
             let row = table.get_or_insert(row);
-            row.declared_in.get_or_insert_with(|| declaration.place.clone());
+            row.origin.get_or_insert_with(|| evidence::origin(declaration));
             if row.entries.iter().all(|entry| entry.object != policy.key()) {
                 row.entries.extend(Entry::unlisted(policy, row, index));
             }
@@ -153,7 +218,7 @@ impl Table {
         let rows = self.rows.iter().filter(|(key, row)| {
             row.entries.iter().any(&wanted) && !self.kept_blocked.contains(key)
         });
-        Connection::of_rows(rows.map(|(_, row)| row))
+        self.join_jobs(rows)
     }
 
     /// Adds the drops that the full statuses among `policies` have cut.
@@ -211,9 +276,10 @@ impl Table {
         index: &Index,
         edges: &[ObservedEdge],
     ) -> Self {
-        let mut table = Self::default();
+        let (mut table, mut needs_labels) = (Self::default(), false);
         for object in objects {
             table.kept_blocked.add(object);
+            needs_labels |= object.backend() == Backend::Kubernetes;
             for item in object.uncovered() {
                 let Some(peers) = peers_of_item(object, item) else { continue };
                 let entry = Entry::of_item(
@@ -235,6 +301,9 @@ impl Table {
                 entry.item.accepted = true;
                 table.add_violation(object, &acknowledged.violation, entry);
             }
+        }
+        if needs_labels {
+            table.find_jobs(index);
         }
         table.rows.values_mut().for_each(hidden_network::use_known_peers);
         table

@@ -5,7 +5,7 @@
 use netenf_analysis::preflight::{Check, CheckName, CheckResult};
 use netenf_analysis::recorded_traffic::{GapCause, RecordedTraffic, TableGap};
 use netenf_api::ConditionType;
-use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::{Resource, has_time_limit};
 use netenf_proposals::text::Advice;
 
 use crate::message::{Level, UserMessage};
@@ -30,12 +30,31 @@ pub(crate) fn preflight_checks(
 
 /// The checks for a trial, which began when the policy was last put into force.
 pub(crate) fn trial_checks(policy: &Resource, traffic: &RecordedTraffic) -> Vec<Check> {
+    checks(policy, traffic, start_of_trial(policy), 0)
+}
+
+/// Says so if the source has lost flows during the trial of `policies`.
+pub(crate) fn warn_of_losses<'a>(
+    policies: impl Iterator<Item = &'a Resource>,
+) -> Option<UserMessage> {
+    let gap = policies.filter(|policy| has_time_limit(policy)).find_map(|policy| {
+        policy.gaps().iter().find(|gap| {
+            gap.until.as_ref().is_some_and(|time| time.0.as_second() >= start_of_trial(policy))
+        })
+    })?;
+    Some(Level::Warning.message(format!(
+        "blocked connections may be missing, because the source had a gap during the trial: {}",
+        gap.reason
+    )))
+}
+
+fn start_of_trial(policy: &Resource) -> i64 {
     let status = policy.as_policy().and_then(|policy| policy.status.as_ref());
     let mut conditions = status.into_iter().flat_map(|status| &status.conditions);
     let enforced = conditions.find(|condition| condition.type_ == ConditionType::Enforced.as_str());
     let start = enforced.map(|condition| &condition.last_transition_time);
     let start = start.or(policy.metadata().creation_timestamp.as_ref());
-    checks(policy, traffic, start.map_or(0, |time| time.0.as_second()), 0)
+    start.map_or(0, |time| time.0.as_second())
 }
 
 /// Checks the time from the second `start` on.

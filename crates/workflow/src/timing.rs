@@ -14,6 +14,7 @@ use netenf_learn::proposal::{LearningResult, Peer};
 use netenf_objects::time::api_time;
 use netenf_proposals::connection::{ConnectionKey, End, is_hidden, is_meant_to_pass};
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::lifecycle::delivered_by;
 use netenf_proposals::lifecycle::peer::{
     address_blocks, is_for_peer, is_same_or_wider, violation_peer,
 };
@@ -80,6 +81,13 @@ pub(crate) fn date_new_rules(
 pub fn is_before_its_rule(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
     // The time comes from a client, which must not hide later drops by it.
     let limit = policy.in_force_since().and_then(|since| since.0.checked_add(LOADING_TIME).ok());
+    // A rule from Git has no time of its own, so any rule of a new spec may still be loading.
+    if violation.is_unexpected()
+        && limit >= Some(violation.last_seen.0)
+        && delivered_by(&policy.metadata).is_some()
+    {
+        return true;
+    }
     violation.reason != ViolationReason::DeniedByPolicy
         && limit.is_none_or(|limit| violation.last_seen.0 <= limit)
         && rules(policy).iter().any(|rule| {

@@ -7,34 +7,41 @@ use std::sync::Arc;
 use netenf_analysis::connection::{self, CallEnds, Route, Via};
 use netenf_analysis::reachability::Reachability;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{Backend, Direction, Mode, PeerRef};
-use netenf_learn::PeerType;
+use netenf_api::{Backend, PeerRef};
+use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_objects::{Index, translation};
 use netenf_policy::dns::DomainName;
 use netenf_policy::{Endpoint, PodEndpoint};
 use netenf_proposals::connection::{ConnectionKey, End};
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::address_blocks;
-use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, render};
 
+use crate::changes::Changes;
 use crate::default_deny;
 use crate::message::RequestError;
-use crate::peer_selector::is_for;
+use crate::new_policy::DIRECTIONS;
+use crate::own_policy;
 use crate::store_view::StoreView;
 use crate::table::{Entry, Evaluation, Listing, Row, workload_of};
 
 /// Adds an entry for each such end.
-pub(crate) fn add_entries(store: &impl StoreView, index: &Index, row: &mut Row) {
-    for direction in [Direction::Egress, Direction::Ingress] {
+pub(crate) fn add_entries(store: &impl StoreView, changes: &Changes, index: &Index, row: &mut Row) {
+    for direction in DIRECTIONS {
         let (subject, _) = row.subject_and_peer(direction);
-        let objects = store.objects().iter().map(|stored| &stored.object);
-        let own = objects
-            .filter(|object| object.direction() == Some(direction) && is_for(object, subject));
-        // A proposal beside a policy is left over from its promotion.
-        let own = own.max_by_key(|object| object.mode());
-        let is_protected = own.is_some_and(|object| object.mode() == Some(Mode::Protect));
-        let closing = if is_protected { None } else { closing(store, index, subject, direction) };
+        let own = own_policy::find(changes.objects(store), index, subject, direction);
+        let closing = subject
+            .namespace
+            .as_ref()
+            .and_then(|namespace| changes.get(store, &default_deny::key(namespace, direction)));
+        let closing = closing.filter(|closing| match own {
+            Some(own) if own_policy::is_outdated(own, index, subject) => {
+                closing.mode() == Some(netenf_api::Mode::Protect)
+            }
+            Some(own) => own.as_proposal().is_some() && default_deny::closes_pods_of(store, own),
+            None => applies_to(store, index, closing, subject),
+        });
         for object in own.into_iter().chain(closing) {
             let is_listed = row.entries.iter().any(|entry| entry.object == object.key());
             if !is_listed && denies(store, index, object, row).unwrap_or(true) {
@@ -44,35 +51,60 @@ pub(crate) fn add_entries(store: &impl StoreView, index: &Index, row: &mut Row) 
     }
 }
 
-/// The default-deny that applies to the pods of `subject`.
-fn closing<'a>(
-    store: &'a impl StoreView,
+/// Whether a default-deny applies to a workload without policies, or will after the next promotion.
+fn applies_to(
+    store: &impl StoreView,
     index: &Index,
+    closing: &Resource,
     subject: &PeerRef,
-    direction: Direction,
-) -> Option<&'a Resource> {
-    let stored = default_deny::stored(store, subject.namespace.as_deref()?).into_iter();
-    let policy =
-        stored.map(|stored| &stored.object).find(|policy| policy.direction() == Some(direction))?;
+) -> bool {
+    let Some(workload) = workload_of(subject) else { return false };
     let pods = pods(store, index, subject);
-    let mut labels = pods.iter().filter_map(Endpoint::as_pod).map(|pod| &pod.labels);
-    if labels.any(|labels| default_deny::selects(policy, labels)) { Some(policy) } else { None }
+    let selects = |object: &Resource| {
+        pods.iter()
+            .filter_map(Endpoint::as_pod)
+            .any(|pod| own_policy::pods_of(object).matches(&pod.labels))
+    };
+    // A policy without a workload is for all of its pods. An unknown name may be one of a known workload.
+    let is_covered = store.objects_in(&workload.namespace).any(|other| {
+        let may_be_own = other.target_ref().is_none() || !index.has_workload(&workload);
+        may_be_own
+            && other.direction() == closing.direction()
+            && !default_deny::is_default_deny(other)
+            && selects(other)
+    });
+    // The others are monitored before a default-deny begins to select them.
+    let is_closed_at_once = index.has_objects_in(&workload.namespace)
+        && (workload.is_short_lived() || !index.has_workload(&workload));
+    !is_covered
+        && !index.is_host_network(&workload)
+        && (is_closed_at_once || (store.find(&closing.key()).is_some() && selects(closing)))
 }
 
 /// Removes the unlisted entries of ends that are not known to deny their call.
-pub(crate) fn retain_denying(store: &impl StoreView, traffic: &RecordedTraffic, rows: &mut [Row]) {
+pub(crate) fn retain_denying(
+    store: &impl StoreView,
+    changes: &Changes,
+    traffic: &RecordedTraffic,
+    rows: &mut [Row],
+) {
     let mut evaluated = BTreeMap::new();
     for row in rows {
         let mut entries = std::mem::take(&mut row.entries);
+        let is_listed = entries.iter().any(|entry| entry.listing != Listing::Missing);
         entries.retain(|entry| {
             if entry.listing != Listing::Missing {
                 return true;
             }
-            let Some(Stored { object, .. }) = store.find(&entry.object) else { return true };
-            // It has no workload under which it could list the call.
-            if default_deny::is_default_deny(object) {
+            let Some(object) = changes.get(store, &entry.object).filter(|_| !entry.item.accepted)
+            else {
+                return true;
+            };
+            // It keeps only the decisions that have no other place.
+            if default_deny::is_default_deny(object) && is_listed {
                 return false;
             }
+            let object = &default_deny::for_all_pods(object.clone());
             let denied = evaluated.entry(entry.object.clone()).or_insert_with(|| {
                 let table = Evaluation::new(&[object], store.objects(), traffic).table;
                 let own = table
@@ -156,7 +188,8 @@ pub(crate) fn denies(
         return None;
     }
     let transport = render::port_protocol(row.protocol).zip(row.port)?;
-    let reach = Reachability::new([&Arc::new(object.translate()?.0)]);
+    let reach =
+        Reachability::new([&Arc::new(default_deny::for_all_pods(object.clone()).translate()?.0)]);
     Some(Via::declared(index, CallEnds { clients, servers }, transport, &[]).iter().any(|via| {
         let call = connection::Call { clients, servers, transport, via };
         Route::new(index, None, call).denial(&reach).is_some()

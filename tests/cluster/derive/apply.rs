@@ -188,3 +188,64 @@ fn gaps_and_unrendered_workloads_need_consent() {
     let plan = shop.expect(&format!("{apply} --accept uncovered,unrendered"), 0, &[]);
     assert!(!plan.contains("networkpolicy/default-deny"), "{plan}");
 }
+
+#[test]
+fn what_the_manifest_removed_is_removed_whatever_created_the_object() {
+    const RULE: &str = ", ingress: [{}]";
+    const VARIABLE: &str = ", env: [{name: OLD, value: a}]";
+    for (verb, namespace) in [("apply", "apply-client-side"), ("create", "apply-created")] {
+        let shop = Shop::new(admin(), namespace);
+        shop.kubectl.run(&format!("create namespace {namespace} --save-config"));
+        let manifests = [
+            "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {name: api}\n",
+            "spec: {podSelector: {matchLabels: {app: api}}",
+            RULE,
+            "}\n---\napiVersion: apps/v1\nkind: Deployment\nmetadata: {name: api}\n",
+            "spec: {selector: {matchLabels: {app: api}}, template: {metadata: {labels: {app: api}},",
+            " spec: {containers: [{name: api, image: api",
+            VARIABLE,
+            "}]}}}\n",
+        ];
+        std::fs::write(&shop.file, manifests.concat()).unwrap();
+        shop.kubectl.run(&format!("{verb} -f {}", shop.file.path().display()));
+        shop.kubectl.run("scale deployment api --replicas=3");
+        shop.replace(RULE, "");
+        shop.replace(VARIABLE, "");
+        let mut command = format!("{APPLY} --accept running,uncovered");
+        if verb == "create" {
+            shop.expect(&command, 3, &["keeps the rules in spec.ingress", "--force-conflicts"]);
+            command.push_str(" --force-conflicts");
+        }
+        let has_rule =
+            || shop.kubectl.get("networkpolicy/api").unwrap()["spec"]["ingress"].is_array();
+        shop.expect(&format!("{command} --dry-run=server"), 0, &[]);
+        assert!(has_rule());
+        shop.expect(&command, 0, &[]);
+        assert!(!has_rule());
+        let deployment = shop.kubectl.get("deployment/api").unwrap();
+        assert_eq!(deployment["spec"]["replicas"], 3);
+        if verb == "apply" {
+            assert!(!deployment.to_string().contains("OLD"), "{deployment}");
+            assert!(deployment["metadata"]["annotations"].to_string().contains("last-applied"));
+        }
+    }
+}
+
+#[test]
+fn a_chart_is_rendered_with_the_apis_and_the_version_of_the_cluster() {
+    let (shop, chart) = (Shop::new(admin(), "apply-chart"), tempfile::tempdir().unwrap());
+    let template = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: seen}\ndata:\n  \
+        kind: '{{ .Capabilities.APIVersions.Has \"events.k8s.io/v1/Event\" }}'\n  \
+        version: {{ .Capabilities.KubeVersion.Version }}\n";
+    std::fs::create_dir(chart.path().join("templates")).unwrap();
+    std::fs::write(chart.path().join("templates/seen.yaml"), template).unwrap();
+    std::fs::write(chart.path().join("Chart.yaml"), "{apiVersion: v2, name: a, version: 1.0.0}")
+        .unwrap();
+    let mut command =
+        shop.command(&format!("{APPLY} --release a --chart {}", chart.path().display()));
+    command.env("PATH", super::peer_program("helm").with_file_name(""));
+    super::Background::start(command).ends(0, &[]);
+    let data = &shop.kubectl.get("configmap/seen").unwrap()["data"];
+    assert_eq!(data["kind"], "true");
+    assert!(shop.kubectl.run("get --raw /version").contains(data["version"].as_str().unwrap()));
+}

@@ -312,3 +312,85 @@ fn undecided(user: User<'_>, server: &str, ports: &str) -> String {
     assert_eq!(found.len(), 1, "{report}");
     found[0]["id"].as_str().unwrap().to_owned()
 }
+
+#[test]
+fn the_default_deny_follows_modes_that_git_changes_and_names_what_it_misses() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(PROTECT_UNWATCHED);
+    user.run(CONFIRM);
+    let patch = |name: &str, spec: Value| {
+        shop.kubectl.run(&format!("patch wnp/{name} --type=merge -p={}", json!({"spec": spec})))
+    };
+    let selectors = || {
+        let list = shop.kubectl.get("networkpolicies").unwrap();
+        let parts = list["items"].as_array().unwrap().iter().filter(|native| {
+            native["metadata"]["ownerReferences"][0]["name"] == "new-workloads-egress"
+        });
+        parts.map(|part| part["spec"]["podSelector"].clone()).collect::<Vec<_>>()
+    };
+    let other_than = |key, value| json!([{"key": key, "operator": "NotIn", "values": [value]}]);
+    let pods = json!({"podSelector": {"matchLabels": {"release": "shop"}}});
+    patch("deployment-db-egress", json!({"mode": "monitor", "kubernetes": pods}));
+    shop.kubectl
+        .wait("it is open", |kubectl| kubectl.get("networkpolicy/deployment-db-egress").is_none());
+    assert_eq!(
+        selectors(),
+        [
+            json!({"matchExpressions": other_than("app", "db")}),
+            json!({"matchLabels": {"app": "db"}, "matchExpressions": other_than("release", "shop")})
+        ]
+    );
+    shop.kubectl.run("delete wnp/deployment-db-egress");
+    shop.kubectl.wait("every pod is selected", |_| selectors() == [json!({})]);
+    assert!(!shop.kubectl.events().contains("DriftReverted"));
+
+    assert_eq!(agent.warnings(), [""; 0]);
+
+    patch(
+        "new-workloads-egress",
+        json!({"kubernetes": {"podSelector": {"matchExpressions": other_than("app", "db")}}}),
+    );
+    let missed = "so they are open: shop/deployment/db;";
+    shop.kubectl.wait("an Event names it", |kubectl| kubectl.run("get events").contains(missed));
+    user.expect("status --timeout 1s", 0, missed);
+
+    // No controller fills the status of a quota here.
+    shop.kubectl.run("create quota few --hard=count/networkpolicies.networking.k8s.io=1");
+    let count = json!({"count/networkpolicies.networking.k8s.io": "1"});
+    shop.kubectl.run(&format!(
+        "patch quota/few --subresource=status --type=merge -p={}",
+        json!({"status": {"hard": count, "used": count}})
+    ));
+    patch("deployment-web-ingress", json!({"mode": "monitor", "kubernetes": pods}));
+    shop.kubectl.wait("it is open in spite of the quota", |kubectl| {
+        kubectl.get("networkpolicy/deployment-web-ingress").is_none()
+    });
+    shop.kubectl.wait_for_condition("wnp/new-workloads-ingress", "Degraded", "True", "OpenPods");
+}
+
+#[test]
+fn a_connection_of_a_future_workload_stays_blocked() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(PROTECT_UNWATCHED);
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let create = "create deployment mailer --image=mailer --dry-run=client -o=yaml -- mail --url=https://203.0.113.9";
+    std::fs::write(&file, plane.admin().kubectl(&create.split(' ').collect::<Vec<_>>()).unwrap())
+        .unwrap();
+    let manifests = format!("-f {}", file.path().display());
+    let prepare = format!("promote namespace/shop --protect {manifests}");
+    let report: Value = serde_json::from_slice(
+        &plane.admin().plugin(&format!("{prepare} -o json")).output().unwrap().stdout,
+    )
+    .unwrap();
+    user.run(&format!(
+        "ack {} --reason unwanted {manifests}",
+        report["connections"][0]["id"].as_str().unwrap()
+    ));
+    user.expect(&prepare, 0, "is ready for the release");
+    user.expect(&prepare, 0, "needs nothing new");
+    assert_eq!(user.column("get deployment/mailer", "STATE").len(), 2);
+}

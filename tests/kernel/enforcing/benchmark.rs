@@ -190,7 +190,7 @@ fn measure_rate(node: &Node) -> f64 {
     f64::from(PARALLEL_PORTS.end - PARALLEL_PORTS.start) / start.elapsed().as_secs_f64()
 }
 
-fn throughput(node: &Node) -> f64 {
+pub(crate) fn throughput(node: &Node) -> f64 {
     let [mut client, mut server] = open(&node.web, "10.244.0.3:8080", &node.db.listen(8080));
     let start = Instant::now();
     let sender = thread::spawn(move || {

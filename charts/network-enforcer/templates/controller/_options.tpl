@@ -60,7 +60,7 @@ provider-endpoint: ":{{ $settings.receiver.port }}"
 provider-tls-client-auth: none
 {{- end }}
 {{- else }}
-{{- with $provider.endpoint }}
+{{- with or $provider.endpoint (and (eq $settings.provider "cilium") (include "netenf.relay" $ | fromYaml).endpoint) }}
 provider-endpoint: {{ quote . }}
 {{- end }}
 {{- with $provider.tls.serverName }}

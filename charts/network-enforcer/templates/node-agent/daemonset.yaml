@@ -7,7 +7,7 @@
   {{- /* The values for TLS are those of the provider. */}}
   {{- $tls = dict }}
   {{- $settings = dict "sockets" true "receiver" $settings.sockets "tlsMode" $settings.sockets.tlsMode "tlsFolder" "/etc/network-enforcer/sockets" }}
-  {{- $values = omit $values "dnsNames" }}
+  {{- $values = omit $values "dnsNames" "reportDrops" }}
   {{- if ne $settings.tlsMode "existingSecret" }}{{ $values = omit $values "certificateSecret" }}{{ end }}
   {{- $_ := unset (dig "containerSecurityContext" "capabilities" dict $values) "add" }}
   {{- /* A process can inspect those of the same user, so this is one that images do not use. */}}
@@ -27,6 +27,10 @@
 {{- end }}
 {{- $savesNames := and $values.enforce $values.stateDirectory }}
 {{- $readsProc := and $values.enforce (ne (toString $values.readProc) "false") }}
+{{- if or $settings.sockets $readsProc }}
+  {{- /* With SELinux, the usual type of containers may not read other processes. */}}
+  {{- $values = merge $values (dict "podSecurityContext" (dict "seLinuxOptions" (dict "type" "spc_t"))) }}
+{{- end }}
 {{- $takesOver := and $values.enforce (ne (toString $values.takeOver) "false") }}
 {{- if not $values.affinity }}
   {{- /* Fargate runs no pod of a DaemonSet. */}}
@@ -109,6 +113,9 @@ spec:
         {{- if ne $settings.tlsMode "insecure" }}
         # An older image would refuse the flag.
         - {name: NETENF_PROVIDER_TOKEN_FILE, value: /var/run/network-enforcer/token}
+        {{- end }}
+        {{- if $values.reportDrops }}
+        - {name: NETENF_REPORT_DROPS, value: "true"}
         {{- end }}
         {{- if $savesNames }}
         - {name: NETENF_NAMES_FILE, value: /var/lib/network-enforcer/names}

@@ -28,7 +28,7 @@ pub(super) struct SideEffects {
 }
 
 impl SideEffects {
-    pub(super) fn new(snapshots: [ReachabilitySnapshot<'_>; 2], openings: &[Opening]) -> Self {
+    pub(super) fn new(snapshots: [ReachabilitySnapshot<'_>; 2], openings: &[&Opening]) -> Self {
         let mut effects = Self::compare(snapshots, openings);
         let permissive = snapshots.map(|snapshot| snapshot.reach.permissive());
         let possible =
@@ -36,6 +36,17 @@ impl SideEffects {
         effects.maybe_opened = Self::compare(possible, openings).opened;
         effects.maybe_opened.retain(|change| !effects.opened.contains(change));
         effects
+    }
+
+    /// Adds the effects that the same patch has with other policies in force.
+    pub(super) fn add(&mut self, other: Self) {
+        self.closed = self.closed.take().or(other.closed);
+        for (known, mut new) in
+            [(&mut self.opened, other.opened), (&mut self.maybe_opened, other.maybe_opened)]
+        {
+            new.retain(|change| !known.contains(change));
+            known.append(&mut new);
+        }
     }
 
     /// The lines that name what else is allowed.
@@ -51,7 +62,7 @@ impl SideEffects {
         if text.is_empty() { "this allows nothing else\n".to_owned() } else { text }
     }
 
-    fn compare([before, after]: [ReachabilitySnapshot<'_>; 2], openings: &[Opening]) -> Self {
+    fn compare([before, after]: [ReachabilitySnapshot<'_>; 2], openings: &[&Opening]) -> Self {
         let mut effects = Self::default();
         for change in reachability::compare(before, after, |_| true) {
             let ReachabilityChange { source, destination, before, after } = change;

@@ -1,24 +1,25 @@
 //! `allow --into`: adds rules to the user's own files. They are evaluated with the change before any of
 //! them is written, and the cluster is only read.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use netenf_analysis::query::{MissingRule, Opening, Query, Verdict};
-use netenf_analysis::reachability::ReachabilitySnapshot;
+use netenf_analysis::query::{MissingRule, Verdict};
 use netenf_api::Violation;
 use netenf_client::{ClientError, Connection};
 use netenf_loader::{Editable, RepositoryArgs, plugin_parser};
 use netenf_objects::Plugin;
-use netenf_patch::Patch;
-use netenf_policy::WrittenAs;
+use netenf_patch::{Files as _, Patch};
+use netenf_proposals::text::shell_word;
 use netenf_store::PlainFolder;
 
 use super::Args;
 use super::effect::{SideEffects, diff};
+use super::plan::{Job, Wanted};
 use super::request::Request;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{escaped, list_some, pluralize, print, report};
+use crate::output::{escaped, list_some, pluralize, print, report, report_error};
 use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 use crate::wiring::recording::Recording;
@@ -28,32 +29,27 @@ use crate::wiring::{FlowInput, direct_flows, drops};
 const MAX_PROBLEMS: usize = 5;
 
 /// The flags for a change of the user's files.
-#[derive(Debug, clap::Args)]
+#[derive(Debug, Clone, clap::Args)]
 #[command(group = clap::ArgGroup::new("for_files").multiple(true).requires("into")
     .args(["files", "provider", "strict", "enforcer", "cluster_domain", "render", "exclude", "environment"]))]
 #[command(mut_arg("render", |flag| flag.hide(true)))]
 pub(super) struct IntoArgs {
     /// File or repository with your own policies, which gets the rules
-    #[arg(id = "into", long = "into", value_name = "PATH", conflicts_with_all = ["any", "except", "peer"])]
+    #[arg(id = "into", long = "into", value_name = "PATH", conflicts_with_all = ["except", "peer", "filename", "output_dir"])]
     pub(super) path: Option<PathBuf>,
     #[command(flatten)]
     flows: FlowInput,
     #[command(flatten)]
-    repository: RepositoryArgs,
+    pub(super) repository: RepositoryArgs,
+    /// Whether netenf's own manifests have got their rules, and said so.
+    #[arg(skip)]
+    pub(super) follows_manifests: bool,
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true, value_parser = plugin_parser())]
     enforcer: Option<Plugin>,
     /// DNS domain of the cluster; by default cluster.local
     #[arg(long, value_name = "DOMAIN")]
     cluster_domain: Option<String>,
-}
-
-/// The objects and the files, and the connections to allow.
-struct Job {
-    global: GlobalArgs,
-    place: Editable,
-    inventory: Inventory,
-    requests: Vec<Request>,
 }
 
 impl Args {
@@ -76,33 +72,103 @@ impl Args {
         }
         let mut inventory = Inventory::read(&input, &self.into.flows, &global, Declaring::Once)?;
         inventory.add_recorded_workloads()?;
+        inventory.add_stand_ins(&self.named_ends()?, global.selected_namespace());
         for problem in inventory.problems().take(MAX_PROBLEMS) {
             report(&escaped(&format!("warning: {problem}")));
         }
-        let requests = match named {
-            Some(request) => vec![request],
-            None => self.dropped_requests(&Self::drops(&global, &inventory)?, &inventory)?,
+        let mut job = Job::new(global, place, inventory);
+        let (wanted, refusal) = match named {
+            Some(request) => (self.wanted(&job, vec![request])?, None),
+            None => self.wanted_by_ids(&job)?,
         };
-        let mut job = Job { global, place, inventory, requests };
-        let (patch, effects, queries) = job.plan()?;
-        // The policy that denies the connection may be among what is missing.
-        if patch.files.is_empty() && patch.manual.is_empty() && !job.inventory.is_complete() {
-            return Err(CommandError::failed("no policy that could be read denies the connection")
-                .with_hint("correct what the warnings name"));
+        if let Some(exit) = refusal.filter(|_| wanted.is_empty()) {
+            return Ok(exit);
         }
+        if self.into.follows_manifests && rules(&wanted).next().is_none() {
+            return Ok(Exit::Done);
+        }
+        if self.any && !rules(&wanted).any(MissingRule::is_for_every_client) {
+            return Err(CommandError::usage(
+                "with --into, --any is only for a client outside the mesh",
+            )
+            .with_hint("leave it out, or give world to --from or --to"));
+        }
+        let (patch, effects) = job.plan(&wanted)?;
         if self.dry_run.mode.is_none() {
             job.write(&patch)?;
         }
-        job.show(&patch, &effects, &queries, self.dry_run.mode)?;
-        Ok(if patch.manual.is_empty() {
+        job.show(&patch, &effects, &wanted, self.dry_run.mode)?;
+        // The policies that lacked the rules could be read.
+        job.inventory.skip_encrypted();
+        let exit = if wanted.iter().any(|connection| connection.doubt.is_some()) {
+            Exit::Failed
+        } else if patch.manual.is_empty() {
             job.inventory.fail_if_unread(Exit::Done)
         } else {
             Exit::Negative
-        })
+        };
+        Ok(refusal.filter(|_| exit != Exit::Failed).unwrap_or(exit))
+    }
+
+    /// What the connections of `--from` or of one ID lack.
+    fn wanted(&self, job: &Job, requests: Vec<Request>) -> Result<Vec<Wanted>, CommandError> {
+        let wanted = job.evaluate(requests)?;
+        // The policy that denies the connection may be among what is missing.
+        if rules(&wanted).next().is_none() && !job.inventory.is_complete() {
+            return Err(CommandError::failed("no policy that could be read denies the connection")
+                .with_hint("correct what the warnings name"));
+        }
+        if let Some(rule) = rules(&wanted).find(|rule| rule.is_for_every_client() && !self.any) {
+            let server = &rule.subject.title;
+            let cause = format!(
+                "the client has no identity in the mesh, so its rule opens {server} to every client"
+            );
+            return Err(CommandError::negative(cause)
+                .with_hint("add the client to the mesh, or allow that with --any"));
+        }
+        Ok(wanted)
+    }
+
+    /// What the connections of the IDs lack. Reports each ID that gets no rule, and returns the exit code
+    /// for these.
+    fn wanted_by_ids(&self, job: &Job) -> Result<(Vec<Wanted>, Option<Exit>), CommandError> {
+        let drops = self.drops(job)?;
+        let (mut all, mut refusal) = (Vec::new(), None);
+        for id in &self.ids {
+            let requests = self.dropped_requests(id, &drops, &job.inventory);
+            match requests.and_then(|requests| self.wanted(job, requests)).and_then(require_rule) {
+                Ok(wanted) => all.extend(wanted),
+                Err(error) => {
+                    if refusal != Some(Exit::Failed) {
+                        refusal = Some(error.exit());
+                    }
+                    report_error(&error.about(id));
+                }
+            }
+        }
+        Ok((all, refusal))
+    }
+
+    /// The drops that may have the IDs. Without an agent, those that were listed need no source of flows.
+    fn drops(&self, job: &Job) -> Result<Vec<Violation>, CommandError> {
+        let Some(cluster) =
+            job.global.cluster.as_ref().filter(|_| direct_flows::lacks_agent(&job.global))
+        else {
+            return Ok(job.inventory.denials().to_vec());
+        };
+        let mut known = direct_flows::listed_drops::load(cluster);
+        if self.ids.iter().any(|id| matches!(drops::with_id(&known, id), Ok(None))) {
+            let recent = direct_flows::recent(&job.global, &Recording::default())?;
+            known.extend(drops::find(&[], &recent.learned, &recent.index));
+        }
+        Ok(known)
     }
 
     /// The flags with the cluster of the kubeconfig, unless files stand for it or there is none.
-    fn with_source_of_objects(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+    pub(super) fn with_source_of_objects(
+        &self,
+        global: &GlobalArgs,
+    ) -> Result<GlobalArgs, CommandError> {
         let has_files = self.objects.state().has_files()
             || !self.into.flows.files.is_empty()
             || global.folder().is_some();
@@ -121,64 +187,9 @@ impl Args {
         })?;
         Ok(on_cluster)
     }
-
-    fn drops(global: &GlobalArgs, inventory: &Inventory) -> Result<Vec<Violation>, CommandError> {
-        if direct_flows::lacks_agent(global) {
-            let recent = direct_flows::recent(global, &Recording::default())?;
-            return Ok(drops::find(&[], &recent.learned, &recent.index));
-        }
-        Ok(inventory.denials().to_vec())
-    }
 }
 
 impl Job {
-    /// Finds the patch. If the files do not have the wanted effect with it, it changes none.
-    fn plan(&mut self) -> Result<(Patch, SideEffects, Vec<Query>), CommandError> {
-        let before = self.inventory.policies();
-        let (reach, context) = (before.reachability(), before.query_context(&self.global));
-        let workloads = context.workloads_with_endpoints();
-        let evaluated = self.requests.iter().map(|request| request.evaluate(&context, &reach));
-        let (queries, openings): (Vec<_>, Vec<_>) = evaluated.collect::<Result<_, _>>()?;
-        drop(before);
-        let rules = missing_rules(&queries, &openings)?;
-        let patch = Patch::new(&self.inventory.user_files(&self.place), &rules);
-        if patch.files.is_empty() {
-            return Ok((patch, SideEffects::default(), queries));
-        }
-        let problem =
-            self.inventory.read_patched(&self.place, &patch, self.global.selected_namespace())?;
-        let after = self.inventory.policies();
-        let (new_reach, context) = (after.reachability(), after.query_context(&self.global));
-        let snapshots = [&reach, &new_reach].map(|reach| ReachabilitySnapshot {
-            reach,
-            index: &after.index,
-            workloads: &workloads,
-        });
-        let effects = SideEffects::new(snapshots, &openings);
-        let mut failure =
-            problem.map(|problem| format!("the change would cause a problem: {problem}"));
-        failure = failure
-            .or_else(|| Some(format!("the change would block {}", effects.closed.as_ref()?)));
-        for request in &self.requests {
-            let (_, opening) = request.evaluate(&context, &new_reach)?;
-            let is_printed = |rule: &MissingRule| {
-                patch.manual.iter().any(|manual| manual.rule.has_same_ends(rule))
-            };
-            if !opening.obstacles.is_empty() || !opening.rules.iter().all(is_printed) {
-                failure.get_or_insert_with(|| "the change has no effect on what the files deploy; a patch or labels of a kustomization may undo it".to_owned());
-            }
-        }
-        Ok(match failure {
-            None => (patch, effects, queries),
-            Some(failure) => {
-                let reason = format!("no file is changed, since {failure}");
-                let patch =
-                    Patch::only_manual(&self.inventory.user_files(&self.place), &rules, &reason);
-                (patch, SideEffects::default(), queries)
-            }
-        })
-    }
-
     /// Writes new files first, so that no kustomization ever lists a missing one.
     fn write(&self, patch: &Patch) -> Result<(), CommandError> {
         let mut files: Vec<_> = patch.files.iter().collect();
@@ -198,27 +209,37 @@ impl Job {
     }
 
     fn show(
-        &self,
+        &mut self,
         patch: &Patch,
         effects: &SideEffects,
-        queries: &[Query],
+        wanted: &[Wanted],
         dry_run: Option<DryRun>,
     ) -> Result<(), CommandError> {
+        let (allowed, mut notes) = self.outcome(wanted)?;
+        notes.extend(self.shared_policy_notes(patch, wanted));
         let mut text: String =
             patch.files.iter().map(|(file, change)| diff(file, change)).collect();
+        let state = if patch.files.is_empty() { "allowed already" } else { "allowed" };
+        for title in allowed.iter().filter(|_| patch.manual.is_empty() || !patch.files.is_empty()) {
+            let doubt =
+                wanted.iter().find(|own| own.title == *title).and_then(|own| own.doubt.as_ref());
+            text.push_str(&escaped(&match doubt {
+                Some(doubt) => format!("unknown: {title}: {doubt}\n"),
+                None => format!("{state}: {title}\n"),
+            }));
+        }
+        if !patch.files.is_empty() {
+            text.push_str(&self.effects_text(patch, effects));
+        }
         for manual in &patch.manual {
             let advice = escaped(&manual.advice).replace('\n', " ");
             text.push_str(&format!("---\n# {advice}:\n{}", escaped(&manual.yaml)));
         }
-        let state = if patch.files.is_empty() { "allowed already" } else { "allowed" };
-        for query in queries.iter().filter(|_| patch.manual.is_empty()) {
-            text.push_str(&escaped(&format!("{state}: {}\n", describe(query))));
-        }
-        if !patch.files.is_empty() {
-            text.push_str(&effects.text());
-        }
+        text.push_str(&self.evaluate_printed(patch, wanted)?);
         print(&text)?;
-        self.report_remarks(patch)?;
+        for note in notes {
+            report_note(&note);
+        }
         if !patch.files.is_empty() {
             let files = pluralize(patch.files.len(), "file");
             report(&match dry_run {
@@ -230,82 +251,111 @@ impl Job {
                 "no file changed, because the files or other policies allow this; if it is blocked, apply the files",
             );
         }
-        if !patch.manual.is_empty() {
-            report("error: the connection stays blocked until what is printed above is added");
+        for Wanted { title, opening, .. } in
+            wanted.iter().filter(|connection| !allowed.contains(&&*connection.title))
+        {
+            let state = if opening.rules.iter().all(MissingRule::is_staged) {
+                "is denied by a staged policy"
+            } else {
+                "stays blocked"
+            };
+            report(&escaped(&format!(
+                "error: {title} {state} until what is printed above is added"
+            )));
         }
         Ok(())
     }
 
-    /// Reports what else decides whether the connections work, and where else the files are deployed.
-    fn report_remarks(&self, patch: &Patch) -> Result<(), CommandError> {
+    /// The connections that the files allow, and what else decides whether they work.
+    fn outcome<'a>(
+        &self,
+        wanted: &'a [Wanted],
+    ) -> Result<(Vec<&'a str>, BTreeSet<String>), CommandError> {
         let loaded = self.inventory.policies();
-        let (reach, context) = (loaded.reachability(), loaded.query_context(&self.global));
-        let mut notes = std::collections::BTreeSet::new();
-        for request in self.requests.iter().filter(|_| patch.manual.is_empty()) {
-            let (query, opening) = request.evaluate(&context, &reach)?;
-            notes.extend(opening.notes);
+        let (stages, context) = (loaded.stages(), loaded.query_context(&self.global));
+        let (mut allowed, mut notes) = (Vec::new(), BTreeSet::new());
+        for Wanted { request, title, .. } in wanted {
+            let (_, opening) = request.evaluate(&context, &stages)?;
+            notes.extend(opening.notes.into_iter().chain(opening.staged_denials));
+            if !opening.rules.is_empty() {
+                continue;
+            }
+            allowed.push(title.as_str());
             // A query needs the addresses of nodes, which a rule of Cilium does not.
-            if let Ok(answer) = query.evaluate(&context, &reach)
+            if let Some(query) = request.query(&context)?
+                && let Ok(answer) = query.evaluate(&context, &stages[0])
                 && answer.verdict != Verdict::Denied
             {
                 notes.extend(answer.remarks);
             }
         }
-        for file in patch.files.keys() {
-            let others = self.place.other_environments(file);
-            if !others.is_empty() {
-                notes.insert(format!(
-                    "{} is also deployed to {}",
-                    file.display(),
-                    list_some(others, 5)
-                ));
-            }
-        }
-        for note in notes {
-            report_note(&note);
-        }
-        Ok(())
+        Ok((allowed, notes))
     }
-}
 
-/// The rules of all connections, each once. Fails if no added rule can allow one of them.
-fn missing_rules(
-    queries: &[Query],
-    openings: &[Opening],
-) -> Result<Vec<MissingRule>, CommandError> {
-    let mut rules: Vec<MissingRule> = Vec::new();
-    for (query, opening) in queries.iter().zip(openings) {
-        let refusal = |cause: &str| {
-            CommandError::negative(format!("cannot allow {}: {cause}", describe(query)))
+    /// What else the patch allows, and which other environments get it.
+    fn effects_text(&self, patch: &Patch, effects: &SideEffects) -> String {
+        let shared = patch.files.keys().filter_map(|file| {
+            let names = self.other_environments(file)?;
+            Some(format!("this also changes {names}, where {} is deployed too\n", file.display()))
+        });
+        let shared: String = shared.collect();
+        match self.place.args().environment.as_ref().filter(|_| !shared.is_empty()) {
+            Some(chosen) => {
+                format!("in {}, {}{}", escaped(chosen), effects.text(), escaped(&shared))
+            }
+            None => effects.text(),
+        }
+    }
+
+    fn other_environments(&self, file: &Path) -> Option<String> {
+        let names = self.place.other_environments(file);
+        (!names.is_empty()).then(|| list_some(names, 5))
+    }
+
+    /// Says how to change the policies that were left alone because other environments share them.
+    fn shared_policy_notes(&self, patch: &Patch, wanted: &[Wanted]) -> Vec<String> {
+        let word = |path: &Path| shell_word(&path.to_string_lossy());
+        // A base lacks the namespace and the workloads that its overlays add.
+        let source = match self.global.cluster {
+            Some(_) => "and without --environment".to_owned(),
+            None => format!("--cluster-state {}", word(self.place.path())),
         };
-        if let Some(obstacle) = opening.obstacles.first() {
-            return Err(refusal(obstacle).with_hint("no file was changed"));
-        }
-        for rule in &opening.rules {
-            let mut policies = rule.policies.iter().map(|policy| &policy.object);
-            if let Some(first) = policies.clone().next()
-                && policies.all(|object| object.written_as() == WrittenAs::Netenf)
+        let mut notes = Vec::new();
+        let files = self.inventory.user_files(&self.place);
+        for (object, file) in files.policies() {
+            let is_own = rules(wanted)
+                .flat_map(|rule| &rule.policies)
+                .any(|policy| policy.object == *object && !policy.is_shared);
+            if is_own
+                && !patch.files.contains_key(file)
+                && self.place.overlay_of(file).is_some()
+                && self.place.read(file).is_ok()
+                && let Some((names, base)) = self.other_environments(file).zip(file.parent())
             {
-                return Err(refusal(&format!("netenf's own {first} denies it")).with_hint(
-                    "run the command without --into; that changes only netenf's policies",
-                ));
-            }
-            let is_known = |port: &_| {
-                rules.iter().any(|known| {
-                    known.has_same_ends(rule)
-                        && known.lookups == rule.lookups
-                        && known.ports.contains(port)
-                })
-            };
-            let ports: Vec<_> = rule.ports.iter().copied().filter(|port| !is_known(port)).collect();
-            if !ports.is_empty() {
-                rules.push(MissingRule { ports, ..rule.clone() });
+                let namespace = object
+                    .namespace
+                    .as_deref()
+                    .filter(|own| self.global.selected_namespace() != Some(*own));
+                let namespace =
+                    namespace.map(|own| format!("-n {} ", shell_word(own))).unwrap_or_default();
+                notes.push(format!("{object} is shared with {names}; to change it for all, discard this change and run the command with {namespace}--into {} {source}", word(base)));
             }
         }
+        notes
     }
-    Ok(rules)
 }
 
-fn describe(query: &Query) -> String {
-    format!("{} -> {} {}/{}", query.from, query.to, query.port, query.protocol.name())
+fn rules(wanted: &[Wanted]) -> impl Iterator<Item = &MissingRule> {
+    wanted.iter().flat_map(|connection| &connection.opening.rules)
+}
+
+/// Fails if no rule is missing for a drop, since its cause is then not among these policies.
+fn require_rule(wanted: Vec<Wanted>) -> Result<Vec<Wanted>, CommandError> {
+    if rules(&wanted).next().is_some() {
+        return Ok(wanted);
+    }
+    let titles = list_some(wanted.iter().map(|connection| &connection.title), 3);
+    Err(CommandError::negative(format!("these policies do not explain the drop of {titles}"))
+ .with_hint("if the files have changed since, apply them")
+ .with_hint("otherwise add the cluster's policies with --cluster-state, or try --addresses or --cidr"))
 }

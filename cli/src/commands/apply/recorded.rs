@@ -29,7 +29,7 @@ pub(super) fn report_preflight(
         written.to_vec()
     };
     let objects: Vec<Resource> = documents.into_iter().filter_map(to_policy).collect();
-    let mut traffic = session.preflight_traffic(&StateArgs::default(), global);
+    let mut traffic = session.expected_traffic(&StateArgs::default(), global);
     if let Ok(traffic) = &mut traffic {
         // The manifests replace what these workloads declare now, and have checks of their own.
         traffic.declared.clear();

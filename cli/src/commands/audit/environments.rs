@@ -8,7 +8,7 @@ use netenf_overview::Overview;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
 
-use super::Args;
+use super::{Args, undeployed};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::wiring::policies::PolicyInput;
@@ -32,6 +32,7 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
         all.iter().map(Some).collect()
     };
     let (mut results, mut is_complete, mut unknown_namespace) = (Vec::new(), true, None);
+    let mut compared = undeployed::Compared::new();
     for name in &names {
         let mut inventory = read(&args.input.in_environment(*name))?;
         let mut before = Vec::new();
@@ -42,6 +43,9 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
                     read(&base.in_environment(own.as_ref()))?,
                 ));
             }
+        }
+        for (_, old) in &before {
+            compared.extend(old.policy_files().chain(inventory.policy_files()));
         }
         if let [(_, only)] = &before[..] {
             inventory.prune(only)?;
@@ -64,14 +68,17 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
         if names.len() == 1 {
             // The process ends soon, and freeing thousands of objects takes long.
             std::mem::forget(inventory);
+            undeployed::add(&mut overview, &compared, args);
             return Ok((overview, is_complete));
         }
         results.extend(name.map(|name| (name.clone(), overview)));
     }
-    match unknown_namespace {
-        Some(error) if results.is_empty() => Err(error),
-        Some(_) | None => Ok((Overview::of_environments(results), is_complete)),
+    if let Some(error) = unknown_namespace.filter(|_| results.is_empty()) {
+        return Err(error);
     }
+    let mut overview = Overview::of_environments(results);
+    undeployed::add(&mut overview, &compared, args);
+    Ok((overview, is_complete))
 }
 
 /// The environments of the base for the one of this name. A new name is compared with those that are gone.
@@ -116,13 +123,16 @@ fn compare(
         places.map(|place| place.to_string_lossy().trim_end_matches('/').to_owned()).collect();
     // `.base` begins with `.`.
     places.sort_by_key(|place| std::cmp::Reverse(place.len()));
+    let used =
+        std::cell::LazyCell::new(|| args.input.state.rendered.repository.used_kustomizations());
     overview.compare_with(old, changes, |message| {
-        format!("{} {}", without_place(message, &places), content_hash(message))
+        format!("{} {}", without_place(message, &places), content_hash(message, &used))
     });
 }
 
 /// A hash of the file or folder that a message begins with. What a change has touched must be readable.
-fn content_hash(message: &str) -> u64 {
+/// Subfolders among `used` are, since another kustomization has rendered them.
+fn content_hash(message: &str, used: &BTreeSet<PathBuf>) -> u64 {
     let mut hasher = DefaultHasher::new();
     let mut open = Vec::from_iter(
         message
@@ -139,7 +149,7 @@ fn content_hash(message: &str) -> u64 {
             open.extend(
                 entries
                     .map(|entry| entry.path())
-                    .filter(|path| !path.is_symlink())
+                    .filter(|path| !path.is_symlink() && !used.contains(path))
                     .collect::<BTreeSet<_>>(),
             );
         } else if path.is_file() {
@@ -149,9 +159,13 @@ fn content_hash(message: &str) -> u64 {
     hasher.finish()
 }
 
-/// A message without the places of both versions.
+/// A message without the places of both versions, and without the time and the process in a log line of kubectl.
 fn without_place(message: &str, places: &[String]) -> String {
-    let words = message.split_whitespace().map(|word| {
+    let mut words: Vec<&str> = message.split_whitespace().collect();
+    if let Some(end) = words.iter().position(|word| word.contains(".go:") && word.ends_with(']')) {
+        words.drain(end.saturating_sub(3)..=end);
+    }
+    let words = words.into_iter().map(|word| {
         let rests = places.iter().filter_map(|place| word.strip_prefix(place));
         let rest = rests
             .into_iter()

@@ -73,7 +73,11 @@ impl<'a> Lines<'a> {
 }
 
 fn rule_line(document: &str, path: &str) -> Option<usize> {
-    let root: Part = serde_saphyr::from_str(document).ok()?;
+    let root: Part = serde_saphyr::from_str_with_options(
+        document,
+        netenf_objects::object::yaml_options(document),
+    )
+    .ok()?;
     let (mut part, mut line) = (&root, 0);
     for step in path.split('.') {
         let Some((field, index)) = step.trim_end_matches(']').split_once('[') else {

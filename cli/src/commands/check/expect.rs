@@ -4,7 +4,7 @@ use std::path::Path;
 
 use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::Verdict;
-use netenf_analysis::query::expectation::{Checker, Counterexample, Evaluation};
+use netenf_analysis::query::expectation::{Counterexample, Evaluation};
 use netenf_input::Input;
 use netenf_proposals::text::transports_text;
 
@@ -12,6 +12,7 @@ use super::{Args, Format, verdict_name, verdict_text};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, colored, escaped_line, pluralize, print};
+use crate::wiring::policies::PolicyInput;
 
 mod file;
 mod json;
@@ -34,9 +35,11 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, path: &Path) -> Result<Exit,
     let name = input.name();
     let entries = file::read(input)?;
     let global = &args.input.with_store(global)?;
-    let policies = args.input.read(global)?;
+    let ends = entries.iter().flat_map(|entry| [&entry.expectation.from, &entry.expectation.to]);
+    let policies =
+        PolicyInput { ends: ends.cloned().collect(), ..args.input.clone() }.read(global)?;
     let reachability = policies.reachability();
-    let checker = Checker::new(policies.query_context(global), &reachability);
+    let checker = policies.checker(global, &reachability);
     let check = |entry: Entry| {
         let result = checker.evaluate(&entry.expectation);
         Checked {

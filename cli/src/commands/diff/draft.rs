@@ -2,14 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use netenf_overview::draft::Before;
+use netenf_overview::draft::{Before, Effect};
 use netenf_policy::PolicyObject;
 use netenf_policy::WrittenAs;
+use netenf_proposals::advice;
+use netenf_proposals::default_deny::has_default_deny;
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::Subcommand;
 
 use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{escaped, print, report};
+use crate::output::{escaped, print, report, report_advice};
 use crate::wiring::cluster_state::report_diagnostics;
 use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
@@ -78,11 +82,45 @@ impl Args {
             Format::Markdown => output.markdown(),
             Format::Text | Format::Dot | Format::Yaml => output.text(),
         })?;
+        if drafted.changed.is_empty() && output.effect.may_break() && !self.draft.draft.is_empty() {
+            inventory.evaluate(&after, |input| {
+                self.advise_release(
+                    &output.effect,
+                    input.context.resources,
+                    global.namespace.as_deref(),
+                );
+            });
+        }
         if (output.effect.is_empty() || !fails) && has_new_problem {
             let error = CommandError::failed(NOT_AS_WRITTEN);
             return Err(error.with_hint("see the warning about it above"));
         }
         Ok(inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done }))
+    }
+
+    /// Prints the command that prepares a protected namespace for the workloads of the draft.
+    fn advise_release(&self, effect: &Effect, ours: &[Resource], selected: Option<&str>) {
+        let edges = effect
+            .declared
+            .iter()
+            .map(|(call, _)| &call.edge)
+            .chain(effect.denied.iter().map(|(edge, _)| edge));
+        let namespaces = edges
+            .flat_map(|edge| [&edge.source, &edge.destination])
+            .filter_map(|end| end.peer.namespace.as_deref());
+        let mut protected = namespaces.filter(|name| has_default_deny(ours, name));
+        let Some(name) = protected.find(|name| selected.is_none_or(|selected| selected == *name))
+        else {
+            return;
+        };
+        let mut command = Subcommand::Promote.with([&format!("namespace/{name}"), "--protect"]);
+        for (flag, paths) in
+            [("-f", &self.draft.draft), ("--cluster-state", &self.evaluation.state.cluster_state)]
+        {
+            command =
+                command.with(paths.iter().flat_map(|path| [flag.into(), path.to_string_lossy()]));
+        }
+        report_advice(advice!["hint: if this is a release, allow its connections with ", command]);
     }
 
     fn check_draft_flags(&self) -> Result<(), CommandError> {

@@ -46,7 +46,7 @@ impl Args {
         global.reporter.send(netenf_workflow::table_warnings(&traffic, namespace));
         let text = rules.text();
         print(&text)?;
-        Undecided { connections: &connections, namespace, state }.print()?;
+        Undecided { connections: &connections, namespace, state, is_release: false }.print()?;
         let is_different = !text.is_empty() || !connections.is_empty();
         if !is_different && search.missing.is_empty() {
             report("no differences");

@@ -114,7 +114,8 @@ impl RemovalScope {
                 let owner = name
                     .name
                     .strip_suffix(metadata::COMPANION_SUFFIX)
-                    .filter(|_| name.kind == "applicationnetworkpolicy");
+                    .filter(|_| name.kind == "applicationnetworkpolicy")
+                    .or(metadata::default_deny_of(name.name));
                 objects
                     .contains(&(name.namespace.to_owned(), owner.unwrap_or(name.name).to_owned()))
             }
@@ -168,7 +169,7 @@ fn kustomization(folder: &PlainFolder, names: &[String]) -> Result<Kustomization
         return Ok(Kustomization::Generated { exists: false });
     };
     let text = folder.read(name)?.unwrap_or_default();
-    let resources: Vec<String> = serde_saphyr::from_str::<serde_json::Value>(&text)
+    let resources: Vec<String> = netenf_objects::object::from_yaml(&text)
         .ok()
         .and_then(|value| serde_json::from_value(value.get("resources")?.clone()).ok())
         .unwrap_or_default();

@@ -7,7 +7,11 @@ use netenf_analysis::flow::find_denying_policy;
 use netenf_analysis::monitor::Monitor;
 use netenf_client::{FlowEvent, FlowStream};
 use netenf_flows::{Record, Replay, netenf};
-use netenf_learn::{LostEvents, Observation, PolicyRef, Timestamp, Verdict};
+use netenf_learn::cluster_lookup::AddressOwner;
+use netenf_learn::{
+    ClusterLookup as _, LostEvents, Observation, PolicyRef, Provider, Timestamp, Verdict,
+    WorkloadName,
+};
 use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
@@ -114,14 +118,18 @@ impl Source {
 
 impl Policies {
     fn of(index: &Arc<Index>) -> Self {
-        let has_policies = index.policies().next().is_some() || !index.plugin_policies().is_empty();
-        Self(has_policies.then(|| (Arc::clone(index), Monitor::new(index, &[]))))
+        let has_objects = !index.is_empty()
+            || index.policies().next().is_some()
+            || !index.plugin_policies().is_empty();
+        Self(has_objects.then(|| (Arc::clone(index), Monitor::new(index, &[]))))
     }
 
     /// Names the policy in a denied flow, and returns its rule.
     fn name_denying(&self, record: &mut Record) -> Option<String> {
         let (Record::Flow(flow), Some((index, monitor))) = (record, &self.0) else { return None };
-        let by = find_denying_policy(index, monitor, flow)?;
+        let by = find_denying_policy(index, monitor, flow);
+        name_workloads(index, flow);
+        let by = by?;
         flow.denied_by = Some(by.policy.into());
         by.rule.map(|rule| format!("rule {}", rule.index))
     }
@@ -247,4 +255,20 @@ fn warn_of_loss(count: u64, node: Option<&str>, reason: &str) {
     };
     let place = node.map(|node| format!(" on node {node}")).unwrap_or_default();
     report(&escaped(&format!("warning: {what}{place}: {reason}")));
+}
+
+/// Adds the workloads to the flow of a node agent, which has only addresses.
+fn name_workloads(index: &Index, flow: &mut Observation) {
+    let (time, is_of_node) = (flow.idle_since.or(flow.time), flow.provider == Provider::Node);
+    for end in [&mut flow.source, &mut flow.destination] {
+        let address = end.address.filter(|_| is_of_node && end.identity.namespace.is_none());
+        if let Some(AddressOwner::Pod(pod)) =
+            address.and_then(|address| index.address_owner(address, time))
+        {
+            let identity = Arc::make_mut(&mut end.identity);
+            identity.namespace = Some(pod.workload.namespace);
+            identity.workload =
+                Some(WorkloadName { kind: pod.workload.kind, name: pod.workload.name });
+        }
+    }
 }

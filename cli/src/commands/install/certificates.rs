@@ -38,9 +38,7 @@ impl Certificates {
         let server = match provider {
             _ if choices.into_iter().any(is_set) => None,
             "calico" => (!cluster.has_secret(namespace, OWN_SECRET)?).then(FlowServer::goldmane),
-            "cilium" if !is_set("/endpoint") => {
-                FlowServer::find_relay(cluster, None).ok().flatten()
-            }
+            "cilium" if !is_set("/endpoint") => FlowServer::find_relay(cluster),
             _ => None,
         };
         Ok(server.and_then(|server| Some(Self { secret: server.secret()?, server })))

@@ -14,6 +14,7 @@ use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, pluralize, report_advice};
 use crate::wiring::connections::{ConnectionJson, Undecided};
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::namespace_report::print_checks;
 use crate::wiring::other_backend;
 use crate::wiring::session::Session;
@@ -34,7 +35,6 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<E
         ("--recheck", args.recheck),
         ("--skip-failed", args.skip_failed),
         ("--skip-monitor", args.skip_monitor),
-        ("--output-dir", args.gitops.is_some()),
         ("--namespace-selector", args.namespaces.is_given()),
     ];
     if let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given) {
@@ -43,11 +43,15 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<E
         ))
         .with_hint(format!("select them with --all -n {namespace}")));
     }
+    if args.future_targets {
+        return allow_future_targets(global, args, namespace);
+    }
     if args.protect { protect(global, args, namespace) } else { monitor(global, args, namespace) }
 }
 
 fn open(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Session, CommandError> {
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
+    session.include_whole_namespace();
     other_backend::refuse_promotion(
         global.cluster.as_ref(),
         &session.listing().objects,
@@ -71,7 +75,7 @@ fn monitor(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     if args.output.is_some() {
         print_json(&mut result, args, namespace)?;
     }
-    let NamespacePlan { plan, undecided, missing_time, unnamed_servers } = result;
+    let NamespacePlan { plan, undecided, missing_time, unnamed_servers, .. } = result;
     if plan.operations.is_empty() && !plan.has_errors() && !args.dns_proxy {
         global
             .reporter
@@ -151,19 +155,72 @@ fn offer_dns_proxy(
     session.execute_for_namespace(namespace, plan)
 }
 
+/// Whether the user wants the rule for future targets. Without a terminal it prints the command.
+fn offer_future_targets(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+    result: &NamespacePlan,
+) -> Result<bool, CommandError> {
+    if result.discovering.is_empty() {
+        return Ok(false);
+    }
+    output::report(&output::escaped_line(&format!(
+        "{} will reach only today's targets; one egress rule can allow every TCP port of every pod in the cluster, and the targets' own ingress still decides",
+        output::list_some(result.discovering.iter().map(qualified_name), 5)
+    )));
+    if can_ask(args) {
+        return output::agrees("add that rule");
+    }
+    let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--future-targets"]);
+    report_advice(advice!["hint: to add it, run ", request(global, args).with_objects(command)]);
+    Ok(false)
+}
+
+fn allow_future_targets(
+    global: &GlobalArgs,
+    args: &Args,
+    namespace: &str,
+) -> Result<Exit, CommandError> {
+    let session = open(global, args, namespace)?;
+    let traffic = session.expected_traffic(&args.state, global)?;
+    let plan = netenf_workflow::allow_future_targets(&session, namespace, &traffic);
+    if plan.operations.is_empty() {
+        output::report("note: no policy of a scraper or an ingress controller lacks the rule");
+    }
+    session.execute_and_await(global, Some(namespace), plan)
+}
+
+/// The request. Its hints name no release, which other commands would read in place of the cluster.
+fn request(global: &GlobalArgs, args: &Args) -> PromoteRequest {
+    let mut args = args.clone();
+    args.state.manifests.take_if(|manifests| global.cluster.is_some() && !manifests.is_snapshot());
+    args.request()
+}
+
 fn can_ask(args: &Args) -> bool {
     output::can_ask() && args.dry_run.mode.is_none() && args.output.is_none() && !args.yes
 }
 
 fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, CommandError> {
     let (mut session, mut result) = plan_protection(global, args, namespace)?;
-    if can_ask(args) && !result.undecided.is_empty() {
+    if offer_future_targets(global, args, namespace, &result)? {
+        drop(session);
+        allow_future_targets(global, args, namespace)?;
+        (session, result) = plan_protection(global, args, namespace)?;
+    }
+    let has_questions = !result.undecided.is_empty();
+    if can_ask(args) && has_questions {
+        // They say how wide the rules will be.
+        let warnings = std::mem::take(&mut result.plan.warnings);
+        global.reporter.send(warnings.iter().cloned());
         let answers = undecided(&result, args, namespace).ask()?;
         if !answers.is_empty() {
             // The answers are changes of their own, which need the lock of a folder.
             drop(session);
             answers.write(global, &args.state)?;
             (session, result) = plan_protection(global, args, namespace)?;
+            result.plan.warnings.retain(|warning| !warnings.contains(warning));
         }
     }
     if args.output.is_some() {
@@ -181,22 +238,43 @@ fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
         return Err(refusal(global, &session, &result, namespace));
     }
     let is_changed = !result.plan.operations.is_empty();
+    let has_trial = result.plan.objects().any(netenf_proposals::lifecycle::has_time_limit);
+    if is_changed && !result.is_release {
+        result.plan.warnings.extend(DenialReports::read(global).warnings());
+    }
     let exit = session.execute_for_namespace(namespace, result.plan)?;
     let (exit, end_of_trial) = session.await_agent_quietly(global, exit)?;
-    if !is_changed && exit == Exit::Done {
+    if result.is_release && exit == Exit::Done {
+        let text = if is_changed || has_questions {
+            "is ready for the release"
+        } else {
+            "needs nothing new for the release"
+        };
+        let suffix = args.dry_run.suffix();
+        global
+            .reporter
+            .send([Level::Info.message(format!("namespace/{namespace} {text}{suffix}"))]);
+    } else if !is_changed && exit == Exit::Done {
         global
             .reporter
             .send([Level::Info
                 .message(format!("all policies of {namespace} are in protect mode already"))]);
     }
-    if let Some(time) = end_of_trial {
-        let command = Subcommand::Confirm.with([format!("namespace/{namespace}")]);
-        report_advice(advice![
+    let is_in_files = has_trial && args.gitops.is_some() && args.dry_run.mode.is_none();
+    let trial = match end_of_trial {
+        Some(time) => {
+            Some(format!("the trial ends at {time}, and the policies return to monitor mode"))
+        }
+        None => is_in_files.then(|| {
             format!(
-                "the trial ends at {time}, and the policies return to monitor mode; test your application, and then run "
-            ),
-            command
-        ]);
+                "the policies are suspended {} after the sync, unless you confirm",
+                format_duration(args.revert_after.unwrap_or(TRIAL))
+            )
+        }),
+    };
+    if let Some(trial) = trial {
+        let command = Subcommand::Confirm.with([format!("namespace/{namespace}")]);
+        report_advice(advice![format!("{trial}; test your application, and then run "), command]);
     }
     Ok(exit)
 }
@@ -207,10 +285,13 @@ fn plan_protection(
     namespace: &str,
 ) -> Result<(Session, NamespacePlan), CommandError> {
     let session = open(global, args, namespace)?;
-    let traffic = session.preflight_traffic(&args.state, global)?;
+    let traffic = session.expected_traffic(&args.state, global)?;
     let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| TRIAL));
-    let request =
-        PromoteRequest { revert_after, adds_default_deny: !args.no_default_deny, ..args.request() };
+    let request = PromoteRequest {
+        revert_after,
+        adds_default_deny: !args.no_default_deny,
+        ..request(global, args)
+    };
     let result = netenf_workflow::protect_namespace(&session, namespace, &request, &traffic)?;
     Ok((session, result))
 }
@@ -221,6 +302,12 @@ fn refusal(
     result: &NamespacePlan,
     namespace: &str,
 ) -> CommandError {
+    if result.is_release {
+        return CommandError::negative(format!(
+            "namespace/{namespace} would block parts of the release"
+        ))
+        .with_hint("follow the steps above before you deploy it");
+    }
     let protects_in_part = session.listing().objects.iter().any(|stored| {
         stored.object.mode() == Some(Mode::Protect) && stored.object.key().namespace == namespace
     });
@@ -241,7 +328,12 @@ fn refusal(
 }
 
 fn undecided<'a>(result: &'a NamespacePlan, args: &'a Args, namespace: &'a str) -> Undecided<'a> {
-    Undecided { connections: &result.undecided, namespace, state: &args.state }
+    Undecided {
+        connections: &result.undecided,
+        namespace,
+        state: &args.state,
+        is_release: result.is_release,
+    }
 }
 
 /// Prints the checks and the connections, which then are all that standard output has.

@@ -12,6 +12,7 @@ use super::store;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{Reporter, connection_log};
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::session::Session;
 
 pub(super) fn run(global: &GlobalArgs, job: &Job) -> Outcome {
@@ -57,8 +58,17 @@ fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) 
     execute(&store::in_namespace(global, command.namespace()), dry_run, |session, global| {
         require_same(&command.objects, |key| Some(&session.find(key)?.object))?;
         let plan = command.plan(session, || {
-            session.preflight_traffic(&crate::wiring::StateArgs::default(), global)
+            session.expected_traffic(&crate::wiring::StateArgs::default(), global)
         })?;
+        let starts_protecting = |object: &netenf_store::Resource| {
+            object.mode() == Some(netenf_api::Mode::Protect)
+                && session
+                    .find(&object.key())
+                    .is_none_or(|before| before.object.mode() != object.mode())
+        };
+        if plan.objects().any(starts_protecting) {
+            global.reporter.send(DenialReports::read(global).warnings());
+        }
         // The rules differ from those of the dry run if, for example, a peer has other labels by now.
         if !plan.has_errors() || !plan.operations.is_empty() {
             require_same(&command.results, |key| {

@@ -12,6 +12,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, JsonFormat, Sorted, escaped, print};
 use crate::wiring::agent_status::{AgentStatus, Flows};
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::session::Session;
 
@@ -23,6 +24,7 @@ struct Status<'a> {
     rights: Vec<(&'static str, bool)>,
     /// `None` if the user may not list objects.
     session: Option<Session>,
+    unenforced: Option<String>,
 }
 
 /// The output of `-o json` for a cluster.
@@ -57,7 +59,8 @@ pub(super) fn run(
     let agent = AgentStatus::read(global, cluster)?;
     let rights = rights(cluster, namespace, &agent)?;
     let session = rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
-    let status = Status { cluster, namespace, agent, rights, session };
+    let unenforced = DenialReports::read(global).unenforced();
+    let status = Status { cluster, namespace, agent, rights, session, unenforced };
     print(&match args.output {
         Some(JsonFormat::Json) => output::json(&Sorted(status.json()))?,
         None => status.text(),
@@ -140,11 +143,17 @@ impl Status<'_> {
         suspensions(self.session.as_ref()?, self.namespace)
     }
 
+    fn open_pods(&self) -> Vec<String> {
+        self.session.iter().flat_map(|session| super::open_pods(session, self.namespace)).collect()
+    }
+
     /// The problems for which `--exit-code` fails.
     fn problems(&self) -> Vec<String> {
         self.unexpected_denials()
             .into_iter()
+            .chain(self.unenforced.clone())
             .chain(self.suspensions())
+            .chain(self.open_pods())
             .chain(find_problems(&self.agent))
             .collect()
     }
@@ -192,11 +201,17 @@ impl Status<'_> {
         if let Some(platform) = self.platform() {
             lines.insert(0, format!("platform    {platform}"));
         }
+        for text in self.open_pods() {
+            lines.insert(0, format!("OPEN        {text}"));
+        }
         if let Some(text) = self.suspensions() {
             lines.insert(0, format!("SUSPENDED   {text}"));
         }
         if let Some(denials) = self.unexpected_denials() {
             lines.insert(0, format!("DEGRADED    {denials}"));
+        }
+        if let Some(text) = &self.unenforced {
+            lines.insert(0, format!("OPEN        {text}"));
         }
         lines.extend(self.agent.lines());
         if let Some(session) = &self.session {

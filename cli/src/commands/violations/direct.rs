@@ -11,7 +11,8 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, place, report};
 use crate::wiring::direct_flows::{
-    DirectLearner, DirectSource, Event, Extent, lacks_agent, recent_until, warn_of_losses,
+    DirectLearner, DirectSource, Event, Extent, lacks_agent, listed_drops, recent_until,
+    warn_of_losses,
 };
 use crate::wiring::drops;
 use crate::wiring::interrupt::Interrupt;
@@ -37,6 +38,7 @@ struct DropWatch<'a> {
     objects_read: Instant,
     /// The lost flows of which it has warned.
     lost: u64,
+    has_unknown_verdicts: bool,
 }
 
 // === impl Args ===
@@ -59,13 +61,13 @@ impl Args {
         }
     }
 
-    /// The drops among the flows that `source` still holds.
+    /// The drops among the flows that `source` still holds, and the time that these cover.
     pub(super) fn recent_drops(
         &self,
         source: &DirectSource,
-    ) -> Result<Vec<Violation>, CommandError> {
+    ) -> Result<(Vec<Violation>, String), CommandError> {
         let recent = recent_until(source, &self.recording, &Interrupt::catch()?)?;
-        Ok(drops::find(&[], &recent.learned, &recent.index))
+        Ok((drops::find(&[], &recent.learned, &recent.index), recent.period))
     }
 
     /// Prints the recent drops, and then each one that is new or happens again.
@@ -81,6 +83,7 @@ impl Args {
             let changed = watch.add(&event);
             let is_list = matches!(event, Event::CaughtUp);
             if !changed.is_empty() && (!is_list || self.watch.has_list()) {
+                listed_drops::add(source.cluster(), &changed);
                 self.print_changes(global, (&[], &changed), &mut widths)?;
                 if !std::mem::replace(&mut has_hint, true) {
                     self.report_drop_hint(&changed);
@@ -108,6 +111,7 @@ impl<'a> DropWatch<'a> {
             earliest: now,
             objects_read: now,
             lost: 0,
+            has_unknown_verdicts: false,
         }
     }
 
@@ -150,6 +154,9 @@ impl<'a> DropWatch<'a> {
         let learned = learner.result();
         warn_of_losses(learned.funnel.lost.saturating_sub(self.lost));
         self.lost = learned.funnel.lost;
+        if !self.has_unknown_verdicts {
+            self.has_unknown_verdicts = drops::warn_of_unknown_verdicts(&learned);
+        }
         let mut found = drops::find(&[], &learned, learner.cluster());
         found.retain(self.is_selected);
         (self.due, self.earliest) = (None, Instant::now() + started.elapsed() * PAUSE_FACTOR);

@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::violation_list::{self, ListedViolation};
-use netenf_api::{Mode, PeerRef, Violation, ViolationReason};
+use netenf_api::{Mode, Violation, ViolationReason};
 use netenf_proposals::connection::End;
+use netenf_proposals::connection::is_hidden;
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
 use netenf_workflow::{Connection, ConnectionGroup, ConnectionKey, group_drops};
@@ -21,6 +22,8 @@ struct Row {
     namespace: String,
     /// What the row is about; for a connection, the sum of its ends.
     violation: Violation,
+    /// The client and the server.
+    ends: [String; 2],
     ports: String,
     direction: String,
     mode: &'static str,
@@ -59,8 +62,8 @@ impl Args {
         };
         let mut table = Table::new(&titles);
         for row in rows {
-            let Violation { id, source, dest, count, first_seen, last_seen, .. } = row.violation;
-            let [client, server] = [&source, &dest].map(output::peer_with_address);
+            let Violation { id, count, first_seen, last_seen, .. } = row.violation;
+            let [client, server] = row.ends;
             let mut cells = vec![id, age(&last_seen), count.to_string(), client, server, row.ports];
             cells.extend([row.direction, row.mode.to_owned(), row.reason]);
             if global.is_all_namespaces() {
@@ -103,19 +106,21 @@ impl Row {
         let mut row = Self::of_violation(entries[0]);
         connection.id().clone_into(&mut row.violation.id);
         row.violation.count = connection.count();
-        // A node agent may know the address that the source hides.
-        let has_address =
-            |end: &&Violation| end.source.address.is_some() || end.dest.address.is_some();
-        if let Some(known) = ends().find(has_address) {
-            row.violation.source = known.source.clone();
-            row.violation.dest = known.dest.clone();
+        // A node agent may know some of the addresses that the source hides.
+        for (side, name) in row.ends.iter_mut().enumerate() {
+            let peers = ends().map(|end| [&end.source, &end.dest][side]);
+            if peers.clone().any(is_hidden) {
+                let names: BTreeSet<_> = peers.map(output::peer_with_address).collect();
+                *name = Vec::from_iter(names).join(",");
+            } else if let Some(known) = peers.into_iter().find(|peer| peer.address.is_some()) {
+                *name = output::peer_with_address(known);
+            }
         }
         if entries
             .iter()
             .any(|entry| connection_of(entry).client.to_string() != connection.client())
         {
-            row.violation.source =
-                PeerRef { kind: Some(End::World.to_string()), ..PeerRef::default() };
+            row.ends[0] = End::World.to_string();
         }
         if ends().any(|end| end.direction != row.violation.direction) {
             "both".clone_into(&mut row.direction);
@@ -148,6 +153,10 @@ impl Row {
         if group.members.iter().any(|drop| drop.action == Mode::Protect) {
             group.members.retain(|drop| drop.action == Mode::Protect);
         }
+        // The last drops before a policy was mended are evaluated with the new rule.
+        if !group.members.iter().all(|drop| drop.is_unexplained()) {
+            group.members.retain(|drop| !drop.is_unexplained());
+        }
         let mut row = Self::of_denial(group.members[0]);
         // Both ends count the same attempts.
         let mut counts = BTreeMap::<_, i64>::new();
@@ -174,6 +183,7 @@ impl Row {
         Self {
             namespace: namespace.map_or_else(|| "-".to_owned(), |namespace| escaped(namespace)),
             violation: denial.clone(),
+            ends: [&denial.source, &denial.dest].map(output::peer_with_address),
             ports: port_name(denial.dst_port, None, denial.protocol),
             direction: denial.direction.to_string().to_lowercase(),
             mode: match denial.action {

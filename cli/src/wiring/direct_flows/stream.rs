@@ -13,7 +13,8 @@ use tokio::sync::{mpsc, watch};
 
 use super::source::{DirectSource, access_error};
 use crate::error::CommandError;
-use crate::output::{escaped, format_time, list_some, report};
+use crate::output::{escaped, list_some, report};
+use crate::wiring::drops::time_text;
 use crate::wiring::flow_server::{FlowServer, ServerKind};
 use crate::wiring::interrupt::Interrupt;
 use crate::wiring::progress::Spinner;
@@ -276,9 +277,7 @@ impl<'a> StreamProgress<'a> {
     }
 
     fn warn_of_gap(&self, gap: &Interruption) {
-        let [since, until] = [gap.since, gap.until].map(|time| {
-            format_time(jiff::Timestamp::from_nanosecond(time.0.into()).unwrap_or_default())
-        });
+        let [since, until] = [gap.since, gap.until].map(time_text);
         let node = gap.node.as_ref().map(|node| format!(" of node {node}")).unwrap_or_default();
         self.warn(&format!("flows{node} from {since} to {until} may be missing"));
     }

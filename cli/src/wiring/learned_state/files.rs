@@ -25,6 +25,9 @@ const VERSION: u32 = 2;
 /// Stands where version 1 has a list, so that its readers fail with this text and see no empty folder.
 const MOVED: &str = "now in the folder learned; upgrade kubectl netenf, and do not use --fresh";
 
+/// Argo CD takes every other JSON file for a manifest.
+const NO_MANIFEST: &str = "+argocd:skip-file-rendering";
+
 /// The parts of a folder's state.
 #[derive(Debug, Default)]
 pub(crate) struct StateFiles {
@@ -154,7 +157,7 @@ impl StateFiles {
             })?;
             staging.set_state_part(STATE, name, text)?;
         }
-        let header = json!({"version": VERSION, "edges": MOVED, "enforcement": self.enforcement});
+        let header = json!({"version": VERSION, "edges": MOVED, "enforcement": self.enforcement, "note": NO_MANIFEST});
         Ok(staging
             .add_state(STATE, self.expected.as_ref(), |writer| writeln!(writer, "{header:#}"))?)
     }

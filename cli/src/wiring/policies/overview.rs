@@ -31,6 +31,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, report};
 use crate::wiring::FlowInput;
+use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::recording::Recording;
 use crate::wiring::session::Session;
 
@@ -61,6 +62,7 @@ pub(crate) struct Inventory {
     input: PolicyInput,
     sources: Sources,
     denials: Vec<Violation>,
+    unenforced: Option<String>,
     /// The ends of the denials in the recording, with their labels.
     denied_ends: Vec<ObservedEndpoint>,
     recording_flags: Vec<String>,
@@ -161,6 +163,7 @@ impl Inventory {
             ours.map(|policy| object_source::namespaced("WorkloadNetworkPolicy", &policy.metadata));
         let files = origins.into_iter().flatten().chain(ours).collect();
         Ok(Self {
+            unenforced: DenialReports::read(&with_store).unenforced(),
             global: GlobalArgs { cluster: with_store.cluster, ..global.clone() },
             files,
             namespace_files,
@@ -185,6 +188,13 @@ impl Inventory {
             unread,
             notes,
         })
+    }
+
+    /// Adds the pods that `ends` name and the files do not show. No result of [`Self::policies`] may exist meanwhile.
+    pub(crate) fn add_stand_ins(&mut self, ends: &[String], namespace: Option<&str>) {
+        if let Some(index) = Rc::get_mut(&mut self.sources.index).filter(|_| !ends.is_empty()) {
+            super::stand_ins::add(index, &self.sources.policies, &self.unrendered, namespace, ends);
+        }
     }
 
     /// The policies that count, with the objects.
@@ -281,6 +291,7 @@ impl Inventory {
                 limit,
             }),
             denials: &self.denials,
+            unenforced: self.unenforced.as_deref(),
             declared: &self.declared.connections,
             store_flags: match self.global.folder() {
                 Some(folder) => vec!["--dir".to_owned(), folder.display().to_string()],
@@ -380,6 +391,10 @@ impl Inventory {
 impl PolicyInput {
     /// The names of the alternatives in the folders of `-f`; none if there is no choice.
     pub(crate) fn environments(&self, global: &GlobalArgs) -> Result<Vec<String>, CommandError> {
+        self.state
+            .rendered
+            .repository
+            .render_for(global.cluster.as_ref(), &self.state.cluster_state);
         Ok(self
             .state
             .rendered

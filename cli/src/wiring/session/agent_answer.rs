@@ -7,9 +7,9 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use netenf_api::metadata::{MANAGED_LABEL, REVERT_AT_ANNOTATION, REVERT_RULES_ANNOTATION};
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
-use netenf_proposals::advice;
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::text::{Advice, Subcommand};
+use netenf_proposals::{advice, default_deny};
 use netenf_store::{Resource, ResourceKey, Store as _};
 use netenf_workflow::{Level, UserMessage, command_for};
 
@@ -131,9 +131,16 @@ fn unanswered(store: &ClusterStore, key: &ResourceKey) -> CommandError {
         Ok(Some(stored)) if is_still_enforced(&stored.object) => {
             let kind = NativePolicyKind::of(stored.object.backend()).as_str().to_lowercase();
             let ResourceKey { namespace, name, .. } = key;
-            error.with_hint(format!(
-                "connections are still denied; end that now with kubectl delete {kind} {name} -n {namespace}"
-            ))
+            // A default-deny would block all that the deleted policy has allowed.
+            let closing = stored
+                .object
+                .direction()
+                .map(|direction| ResourceKey::policy(namespace, default_deny::name(direction)));
+            let step = match closing.and_then(|closing| store.get(&closing).ok().flatten()) {
+                Some(_) => String::new(),
+                None => format!("; end that now with kubectl delete {kind} {name} -n {namespace}"),
+            };
+            error.with_hint(format!("connections are still denied{step}"))
             .with_hint(format!(
                 "to end all of netenf's policies there, run kubectl delete {kind} -l {MANAGED_LABEL} -n {namespace}"
             ))

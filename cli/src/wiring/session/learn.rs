@@ -238,7 +238,10 @@ fn with_known_cause(mut drops: Vec<Violation>, learned: &LearningResult) -> Vec<
     let by_rule = learned.denials.iter().filter(|denial| denial.kind == Some(DenialKind::Rule));
     let ports: BTreeSet<_> = by_rule.map(|denial| denial.port).collect();
     drops.retain(|drop| {
-        drop.decided_by.is_some() || drop.action == Mode::Monitor || ports.contains(&drop.dst_port)
+        drop.decided_by.is_some()
+            || drop.is_unexplained()
+            || drop.action == Mode::Monitor
+            || ports.contains(&drop.dst_port)
     });
     drops
 }

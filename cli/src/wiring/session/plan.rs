@@ -96,7 +96,7 @@ impl Session {
     /// Adds a diff of each spec to the warnings on a cluster. Git shows the change of a folder.
     pub(crate) fn add_diffs(&self, plan: &mut Plan) -> Result<(), CommandError> {
         let mut diffs = Vec::new();
-        for after in plan.objects().filter(|_| self.is_cluster()) {
+        for after in plan.objects().filter(|_| self.is_cluster() || self.writes_manifests()) {
             let Some(before) = self.find(&after.key()) else { continue };
             diffs.push(Level::Info.message(output::spec_difference(&before.object, after)?));
         }
@@ -160,6 +160,10 @@ impl StoreView for Session {
 
     fn is_cluster(&self) -> bool {
         self.cluster().is_some()
+    }
+
+    fn writes_manifests(&self) -> bool {
+        self.manifests.is_some()
     }
 
     fn is_dry_run(&self) -> bool {
@@ -240,6 +244,9 @@ impl StoreView for Session {
     }
 
     fn may_change(&self, namespace: &str) -> bool {
+        if let Some(manifests) = &self.manifests {
+            return manifests.has_namespace(self, namespace);
+        }
         let Some(store) = self.cluster() else { return true };
         let ask = || {
             let policies = format!("workloadnetworkpolicies.{}", netenf_api::GROUP);

@@ -20,8 +20,8 @@ use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::StateArgs;
 use crate::wiring::cluster_state::{into_index, read_index, request};
-use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::learned_state::{LearnedState, StateFiles};
+use crate::wiring::manifest::hook_copy::Hook;
 use crate::wiring::remembered_objects;
 
 impl Session {
@@ -144,18 +144,6 @@ impl Session {
         });
     }
 
-    /// The recorded and the declared traffic for a preflight, with a warning if the source hides
-    /// denials.
-    pub(crate) fn preflight_traffic(
-        &self,
-        state: &StateArgs,
-        global: &GlobalArgs,
-    ) -> Result<RecordedTraffic, CommandError> {
-        let traffic = self.expected_traffic(state, global)?;
-        DenialReports::check(global);
-        Ok(traffic)
-    }
-
     /// The recorded and the declared traffic.
     pub(crate) fn expected_traffic(
         &self,
@@ -164,18 +152,51 @@ impl Session {
     ) -> Result<RecordedTraffic, CommandError> {
         let cluster = self.cluster().map(ClusterStore::connection);
         let namespace = global.selected_namespace();
+        // Until a namespace of a folder is protected, manifests are all of its objects.
+        let release = state.manifests.as_ref().zip(namespace).filter(|(manifests, namespace)| {
+            !manifests.is_snapshot()
+                && (cluster.is_some() || netenf_workflow::is_protected(self, namespace))
+        });
+        let mut state = state.clone();
+        if let Some((manifests, _)) = release {
+            manifests.require_whole()?;
+            state.manifests = None;
+        }
         let mut objects = ClusterObjects::default();
         objects.declarations = Some(Declarations::new(namespace));
-        objects.load(request(&self.or_remembered(state), cluster, namespace))?;
-        let Declared { connections: declared, unchecked, .. } = objects
-            .declarations
-            .take()
-            .map(|all| all.into_expected(&objects.index))
-            .unwrap_or_default();
+        objects.load(request(&self.or_remembered(&state), cluster, namespace))?;
+        let running = objects.declarations.take().unwrap_or_else(|| Declarations::new(namespace));
+        let Declared { connections: declared, unchecked, discovering, .. } =
+            running.to_expected(&objects.index);
         let unread = objects.unreadable();
+        let mut hooks = running.hooks();
         let index = into_index(objects, &self.reporter);
-        let mut traffic =
-            RecordedTraffic { declared, unchecked, unread, ..self.traffic_with(index)? };
+        let mut traffic = RecordedTraffic {
+            declared,
+            unchecked,
+            unread,
+            discovering,
+            ..self.traffic_with(index)?
+        };
+        traffic.expect_next_runs();
+        if let Some((manifests, namespace)) = release {
+            if self.manifests.is_some() {
+                hooks.extend(manifests.hooks(namespace));
+            }
+            traffic.add_release(namespace, &self.listing.objects, |index| {
+                manifests.lay_over(index, running, namespace)
+            });
+        }
+        if let Some(manifests) = &self.manifests {
+            let hooks = hooks.into_iter().filter_map(|(workload, tool)| {
+                Some(Hook {
+                    labels: traffic.index.labels(&workload)?,
+                    namespace: workload.namespace.to_string(),
+                    tool,
+                })
+            });
+            manifests.hooks.replace(hooks.collect());
+        }
         if let Some(cluster) = cluster {
             match cluster.flow_source(None) {
                 Some(source) => traffic.set_source(&source, cluster.server_time()),

@@ -10,7 +10,7 @@ fn render(environment: &Environment, line: &str) -> Run {
     run_with_renderers(environment, &format!("{line} {WEB_TO_API} --cluster-state state.yaml"))
 }
 
-fn run_with_renderers(environment: &Environment, line: &str) -> Run {
+pub(super) fn run_with_renderers(environment: &Environment, line: &str) -> Run {
     let programs = ["kubectl", "helm"].map(|name| peer_program(name).with_file_name(""));
     let mut command = environment.command(&line.split(' ').collect::<Vec<_>>());
     environment.run_command(command.env("PATH", std::env::join_paths(programs).unwrap()), b"")

@@ -5,8 +5,10 @@ use serde_json::Value;
 
 use crate::environment::{Environment, Run};
 
+mod installers;
 mod remote_charts;
 mod rendering;
+mod unusual_files;
 
 pub(super) use rendering::render;
 

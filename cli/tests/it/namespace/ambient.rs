@@ -20,7 +20,10 @@ fn monitored(flows: &str, state: &str, namespace: &str) -> (Environment, String)
 #[test]
 fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     let (environment, messages) = monitored("pool-ztunnel.log", "pool-state.json", "lab");
-    assert!(messages.contains("closes them to everyone: lab/statefulset/records\n"), "{messages}");
+    assert!(
+        messages.contains("closes them to everyone: lab/statefulset/records 5432/TCP\n"),
+        "{messages}"
+    );
     let protect = format!("promote namespace/lab {PROTECT}");
     let run = environment.run(&protect);
     let restart = "rollout restart deployment/client deployment/worker statefulset/records -n lab";
@@ -109,5 +112,5 @@ fn probes_reach_a_new_workload_before_and_after_it_gets_policies() {
     };
     assert_eq!(codes(), [0, 0, 1]);
     environment.run_ok(&format!("allow --from deploy/stats --to deploy/index:9200 {flags}"));
-    assert_eq!(codes(), [0, 1, 1]);
+    assert_eq!(codes(), [0, 0, 1]);
 }

@@ -3,15 +3,12 @@
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use super::{Environment, MONITOR, PROTECT, is_allowed, monitored, run_printed, undecided};
+use super::{Environment, MONITOR, add_objects, is_allowed, monitored, protect, workload, works};
 
 /// The protected shop, and then two more Deployments.
 fn protected(flags: &str) -> Environment {
     let environment = monitored();
-    for row in undecided(&environment, PROTECT) {
-        run_printed(&environment, &row["ack"]);
-    }
-    environment.run_ok(&format!("{PROTECT} {flags}"));
+    protect(&environment, flags);
     add_objects(&environment, &["mailer", "other"].map(deployment));
     environment
 }
@@ -21,22 +18,7 @@ fn deployment(name: &str) -> Value {
 }
 
 fn with_labels(name: &str, labels: &Value) -> Value {
-    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": []}});
-    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"namespace": "shop", "name": name},
-        "spec": {"selector": {"matchLabels": labels}, "template": template}})
-}
-
-fn add_objects(environment: &Environment, objects: &[Value]) {
-    let added: Vec<_> = objects.iter().map(|object| format!("\n---\n{object}\n")).collect();
-    environment.write("state.yaml", environment.read("state.yaml") + &added.concat());
-}
-
-/// Whether the policies in force allow the connection.
-fn works(environment: &Environment, from: &str, to: &str) -> bool {
-    let flags = "-n shop --cluster-state state.yaml --dir policies";
-    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
-    assert!(run.code <= 1, "{run}");
-    run.code == 0
+    workload("Deployment", name, labels, &[])
 }
 
 #[rstest]
@@ -89,22 +71,6 @@ fn monitoring_opens_it_and_says_so() {
     assert!(!is_allowed(&environment, "deploy/mailer", "203.0.113.9:443"));
 }
 
-#[rstest]
-#[case::with_a_label(json!({"run": "debug"}), "and so do new ones with their labels: run=debug\n")]
-#[case::without(json!({}), "new workloads stay open, because shop/pod/debug has no label")]
-fn a_pod_without_a_policy_stays_open(#[case] labels: Value, #[case] expected: &str) {
-    let environment = monitored();
-    let metadata = json!({"namespace": "shop", "name": "debug", "labels": labels});
-    let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": []}});
-    add_objects(&environment, &[pod]);
-    for row in undecided(&environment, PROTECT) {
-        run_printed(&environment, &row["ack"]);
-    }
-    let run = environment.run(PROTECT);
-    assert!(run.code == 0 && run.to_string().contains(expected), "{run}");
-    assert!(works(&environment, "pod/debug", "203.0.113.9:443"));
-}
-
 #[test]
 fn allowing_opens_no_workload_that_shares_a_label() {
     let environment = protected("");
@@ -128,20 +94,69 @@ fn allowing_opens_no_workload_that_shares_a_label() {
     }
 }
 
-#[test]
-fn what_leaves_it_closed_says_so_and_names_the_way_out() {
+#[rstest]
+fn a_bare_pod_is_closed_and_named(#[values(json!({"run": "debug"}), json!({}))] labels: Value) {
+    let environment = monitored();
+    let metadata = json!({"namespace": "shop", "name": "debug", "labels": labels});
+    add_objects(
+        &environment,
+        &[
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata, "spec": {"containers": []}}),
+        ],
+    );
+    let run = protect(&environment, "");
+    assert!(run.stderr.contains("allows them only DNS: shop/pod/debug\n"), "{run}");
+    assert!(!works(&environment, "pod/debug", "203.0.113.9:443"));
+}
+
+#[rstest]
+fn going_back_opens_only_that_workload(
+    #[values("--to monitor", "--to proposal", "--suspend")] flags: &str,
+) {
     let environment = protected("");
-    environment.write("mailer.json", deployment("mailer").to_string());
-    environment.run_ok("derive -f mailer.json --enforcer calico --dir policies");
-    let blocked = "the default-deny for new workloads still blocks shop/deployment/mailer";
-    for command in ["promote deploy/mailer", "demote deploy/mailer --suspend"] {
-        let run = environment.run(&format!("{command} -n shop --dir policies"));
-        assert!(
-            run.stderr.contains(blocked) && run.stderr.contains("promote namespace/shop"),
-            "{run}"
+    add_objects(&environment, &[with_labels("twin", &json!({"app": "mailer", "team": "second"}))]);
+    environment.run_ok("allow --from deploy/mailer --to sts/db:5432 -n shop --dir policies");
+    environment.run_ok(&format!("demote deploy/mailer {flags} -n shop --dir policies"));
+    environment.write("native.yaml", environment.run_ok("export -n shop --dir policies"));
+    for (name, is_open) in [("mailer", true), ("twin", false), ("other", false)] {
+        assert_eq!(
+            works(&environment, &format!("deploy/{name}"), "203.0.113.9:443"),
+            is_open,
+            "{name}"
         );
-        assert!(!works(&environment, "deploy/mailer", "203.0.113.9:443"));
+        let check = format!(
+            "check --from 203.0.113.9 --to deploy/{name}:80 -n shop -f native.yaml --cluster-state state.yaml"
+        );
+        assert_eq!(environment.run(&check).code, i32::from(!is_open), "{name}");
     }
-    environment.run_ok(MONITOR);
+}
+
+#[test]
+fn a_workload_that_is_opened_with_another_is_named() {
+    let environment = protected("");
+    add_objects(&environment, &[with_labels("canary", &json!({"app": "web", "track": "canary"}))]);
+    let run =
+        environment.run("demote deploy/web -n shop --dir policies --cluster-state state.yaml");
+    assert!(run.stderr.contains("also open these: shop/deployment/canary\n"), "{run}");
+}
+
+#[test]
+fn what_an_older_default_deny_misses_is_named_and_closed_only_after_a_preflight() {
+    let environment = protected("");
+    for direction in ["egress", "ingress"] {
+        let file = format!("policies/shop/new-workloads-{direction}.policy.yaml");
+        let old =
+            "podSelector: {matchExpressions: [{key: app, operator: NotIn, values: [mailer]}]}";
+        environment.write(&file, environment.read(&file).replace("podSelector: {}", old));
+    }
+    for command in ["status", "audit --cluster-state state.yaml"] {
+        let text = environment.run_ok(&format!("{command} --dir policies"));
+        assert!(text.contains("they are open: shop/deployment/mailer"), "{text}");
+    }
+    assert_eq!(environment.run(super::PROTECT).code, 1);
     assert!(works(&environment, "deploy/mailer", "203.0.113.9:443"));
+    environment.run_ok(MONITOR);
+    protect(&environment, "");
+    add_objects(&environment, &[with_labels("twin", &json!({"app": "mailer"}))]);
+    assert!(!works(&environment, "deploy/twin", "203.0.113.9:443"));
 }

@@ -51,6 +51,7 @@ impl EndpointPattern {
                 .any(|own| own.trim_end_matches('.').eq_ignore_ascii_case(name)),
             Self::World => is(Entities::WORLD) || matches!(identity.network, Some(Network::Public)),
             Self::ApiServer => is(Entities::KUBE_APISERVER),
+            Self::IngressProxy => is(Entities::INGRESS),
             Self::AnyNode => {
                 is(Entities::HOST)
                     || is(Entities::REMOTE_NODE)

@@ -13,6 +13,7 @@ use netenf_objects::index::Index;
 use netenf_objects::object::Diagnostic;
 use netenf_policy::{ExplainedDecision, Layer, Peer, Policy, PolicyObject, RuleId};
 use netenf_proposals::backend::Body;
+use netenf_proposals::default_deny::{DefaultDeny, exclude};
 use netenf_proposals::lifecycle::peer::{address_blocks, is_added_for_network};
 use netenf_proposals::lifecycle::{Resource, ResourceKind};
 use netenf_proposals::native_policy::NativePolicyKind;
@@ -26,6 +27,7 @@ mod hidden_network;
 mod in_force;
 mod sharing;
 mod traffic;
+mod unenforced;
 mod violation;
 
 pub use comparison::{Comparison, DenyingPolicy, describe_edge};
@@ -35,6 +37,7 @@ use in_force::InForce;
 pub use sharing::SharedLabels;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};
+pub use unenforced::{EnforcementCheck, Handshakes};
 pub use violation::{
     limit_violations, merge_violations, record_violations, to_violation, unacknowledged_violations,
 };
@@ -99,6 +102,9 @@ impl MonitoredPolicy {
             spec.to_mut().mode = Mode::Monitor;
         }
         let mut prepared = Self::new(ResourceKind::Policy.as_str(), namespace, name, &spec)?;
+        if let Some(closing) = DefaultDeny::of(policy) {
+            exclude(Arc::make_mut(&mut prepared.model), closing.open_proposals().into_values());
+        }
         if prepared.mode == Mode::Protect {
             prepared.in_force = InForce::of(policy);
         }
@@ -331,6 +337,13 @@ fn move_to_violations(funnel: &mut Funnel, edge: &ObservedEdge) {
 /// reported.
 pub fn attempted(index: &Index, denial: &Denial) -> Option<ObservedEdge> {
     let (protocol, port) = (denial.protocol?, denial.port?);
+    // Policies see the address of an endpoint, so the Service has none.
+    let is_service = |address| index.is_cluster_address(address);
+    if denial.kind == Some(learn::DenialKind::Unknown)
+        && denial.destination.peer.address.is_some_and(is_service)
+    {
+        return None;
+    }
     let server = denial.destination.peer.workload();
     Some(ObservedEdge {
         source: Arc::new(denial.source.clone()),

@@ -3,12 +3,11 @@
 //! It applies the same rules as the learner (`peer_rule.rs` in `netenf_learn`), as far as one
 //! observation allows.
 
-use std::net::IpAddr;
-
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{Peer, Reason};
 use netenf_learn::{
     ClusterLookup as _, Config, Direction, ExternalPeers, PeerKind, PeerType, Workload,
+    is_link_local,
 };
 
 use super::{EvaluatedFlow, FlowOutcome};
@@ -110,12 +109,5 @@ fn reason(
         PeerType::Unmanaged => Some(Reason::Unmanaged),
         PeerType::Network | PeerType::NetworkSet | PeerType::Unknown => Some(Reason::NoAddress),
         _ => None,
-    }
-}
-
-fn is_link_local(address: IpAddr) -> bool {
-    match address {
-        IpAddr::V4(v4) => v4.is_link_local(),
-        IpAddr::V6(v6) => v6.is_unicast_link_local(),
     }
 }

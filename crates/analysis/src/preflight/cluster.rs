@@ -106,6 +106,12 @@ impl<'a> ClusterChecks<'a> {
         let others = self.workloads.in_namespace(&target.namespace).filter(|own| {
             !own.is_on_host_network && !own.is(&owner) && selector.matches(&own.labels)
         });
+        let is_other_run = |own: &KnownWorkload| {
+            &*target.kind == "Job"
+                && own.workload.kind == target.kind
+                && netenf_learn::label::stable(&own.labels) == selector.labels
+        };
+        let others = others.filter(|own| !is_other_run(own));
         others.map(KnownWorkload::name).collect()
     }
 

@@ -94,6 +94,8 @@ pub(super) enum Cause {
     Sidecar,
     /// This field declares it.
     Declared(String, Host),
+    /// This field suggests it.
+    Guessed(String),
 }
 
 /// The calls of proxies to the control planes that are among the objects.
@@ -279,7 +281,11 @@ pub(super) fn declared(
         client: Party { pattern: Some(declared.client.clone()), ..client },
         server: Party { pattern: Some(declared.server.clone()), ..server },
         transport: declared.transport_in(index),
-        cause: Cause::Declared(declared.place.clone(), declared.host.clone()),
+        cause: if declared.certainty == Certainty::Guessed {
+            Cause::Guessed(declared.place.clone())
+        } else {
+            Cause::Declared(declared.place.clone(), declared.host.clone())
+        },
         recorded: None,
     })
 }
@@ -393,6 +399,7 @@ impl ExpectedConnection {
                 format!(", behind the Service {namespace}/{name}")
             }
             Cause::Sidecar => ", without which its proxy does not start".to_owned(),
+            Cause::Guessed(place) => format!(", guessed from {place}"),
             Cause::Declared(place, _) => format!(", declared in {place}"),
         };
         format!("{}{cause}", self.key())
@@ -411,6 +418,7 @@ impl ExpectedConnection {
                 port.as_slice(),
             ),
             Cause::Declared(_, host) => host.ways(index, ends, self.transport),
+            Cause::Guessed(_) => Host::Unknown.ways(index, ends, self.transport),
             Cause::Sidecar | Cause::Forwarded(_) => vec![Via::Address],
             Cause::Seen | Cause::SeenAddress => vec![Via::Recording],
         }
@@ -470,9 +478,13 @@ impl Party {
                 Self::new(End::Outside(name.clone()), vec![Endpoint::DomainName(domain)])
             }
             EndpointPattern::World => Self::any(End::World, outside.to_vec()),
-            EndpointPattern::Pod { .. }
-            | EndpointPattern::Namespace(_)
+            EndpointPattern::Pod { namespace, name } => Self::of_workload(
+                index,
+                &Workload::new(namespace.as_deref()?, "Pod", name.as_str()),
+            ),
+            EndpointPattern::Namespace(_)
             | EndpointPattern::Node(_)
+            | EndpointPattern::IngressProxy
             | EndpointPattern::AnyNode => None,
         }
     }

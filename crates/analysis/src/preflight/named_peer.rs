@@ -33,6 +33,18 @@ pub fn peer_of_pattern(
                 peer
             }
         }
+        // A pod with a controller is no workload.
+        (EndpointPattern::Pod { namespace: Some(namespace), name }, _)
+            if index.has_workload(&Workload::new(&**namespace, "Pod", &**name)) =>
+        {
+            let (namespace, name) = (Some(namespace.clone()), name.clone());
+            peer_of_pattern(
+                &EndpointPattern::Workload { namespace, kind: "Pod".to_owned(), name },
+                direction,
+                transport,
+                index,
+            )?
+        }
         (EndpointPattern::IpBlock(block), _) => {
             let address = (block.prefix_len() == block.max_prefix_len()).then(|| block.addr());
             let known =
@@ -49,6 +61,14 @@ pub fn peer_of_pattern(
             "ApiServer",
             &index.api_server().map(|server| server.addresses).unwrap_or_default(),
         ),
+        (EndpointPattern::AnyNode, _) => with_addresses("Node", &index.node_addresses(None)),
+        (EndpointPattern::Node(name), _) if index.endpoint_of_node(name).is_some() => PeerRef {
+            name: Some(name.clone()),
+            ..with_addresses("Node", &index.node_addresses(Some(name)))
+        },
+        (EndpointPattern::IngressProxy, _) => {
+            PeerRef { name: Some("ingress".to_owned()), ..of_kind("Entity") }
+        }
         (EndpointPattern::World, Direction::Ingress) => of_kind("NodePort"),
         (_, _) => return None,
     })

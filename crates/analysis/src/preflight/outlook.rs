@@ -12,6 +12,7 @@ use netenf_objects::Index;
 use netenf_policy::{Direction, Doubt, Endpoint, Layer, Policy, PolicyObject};
 use netenf_proposals::advice;
 use netenf_proposals::connection::{ConnectionKey, KeptBlocked};
+use netenf_proposals::default_deny::{DefaultDeny, exclude};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::text::Subcommand;
 
@@ -102,7 +103,16 @@ impl<'a> Outlook<'a> {
         index: &'a Index,
         known: KnownConnections<'a>,
     ) -> Self {
-        let model = |object: &Resource| Some(Arc::new(object.translate()?.0));
+        let policies = stored.iter().map(|stored| &stored.object).chain(promoted.iter().copied());
+        let model = |object: &Resource| {
+            let mut model = object.translate()?.0;
+            // A denial belongs to the policy that needs the rule.
+            if let Some(closing) = object.as_policy().and_then(DefaultDeny::of) {
+                let neighbors = policies.clone().filter_map(Resource::as_policy);
+                exclude(&mut model, neighbors.filter_map(|other| closing.pods_of_neighbor(other)));
+            }
+            Some(Arc::new(model))
+        };
         let new: Vec<Arc<Policy>> = promoted.iter().copied().filter_map(model).collect();
         let objects = stored.iter().map(|stored| &stored.object);
         let protecting = objects.filter(|object| object.mode_in_force() == Some(Mode::Protect));
@@ -377,7 +387,9 @@ impl Finding {
 
     /// Whether it may be allowed, or never be made.
     fn is_doubtful(&self) -> bool {
-        self.doubt.is_some() || self.is_between_replicas()
+        self.doubt.is_some()
+            || self.is_between_replicas()
+            || matches!(self.connection.cause, Cause::Guessed(_))
     }
 
     /// Replicas need not call each of their ports.
@@ -393,7 +405,7 @@ impl Finding {
             (Some(_), Cause::SeenAddress | Cause::Service { .. }) => CheckName::Endpoints,
             (Some(_), Cause::Forwarded(_)) => CheckName::Clients,
             (Some(_), Cause::Sidecar) => CheckName::Sidecar,
-            (Some(_), Cause::Declared(..)) => CheckName::Declared,
+            (Some(_), Cause::Declared(..) | Cause::Guessed(_)) => CheckName::Declared,
         }
     }
 }

@@ -3,15 +3,16 @@
 
 use std::collections::BTreeSet;
 
-use netenf_learn::ClusterLookup as _;
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::index::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Server};
 use netenf_objects::object::Kind;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::render;
 
 use super::cluster_name::ClusterName;
+use super::stand_in::SERVICE;
 use super::{QueryContext, qualified_name};
-use crate::endpoint::{EndpointPattern, endpoint_name};
+use crate::endpoint::{EndpointPattern, endpoint_name, labeled_pods};
 use crate::error::{Hint, QueryError};
 use crate::evaluator::route::{API_SERVICE, Via};
 
@@ -57,10 +58,18 @@ impl QueryContext<'_> {
         self.destination_of(text, transport, MAX_NAMES)
     }
 
-    /// Parses the source of a connection. A name that the cluster's DNS answers stands for its pod.
+    /// Parses the source of a connection. A name that the cluster's DNS answers stands for its pod,
+    /// and `svc/NAME` for the pods that the Service selects.
     pub(super) fn source(&self, text: &str) -> Result<EndpointPattern, QueryError> {
         let name = match self.parse_service(text)? {
-            Some((namespace, name)) => Some(ClusterName::Service { namespace, name }),
+            Some((namespace, name)) => {
+                let selector = self.index.selector_of_service(&namespace, &name);
+                let pods = selector.map(|labels| labeled_pods(&namespace, labels));
+                if let Some(pods) = pods.or_else(|| self.missing_service((&namespace, &name))) {
+                    return Ok(EndpointPattern::from_workload(&pods));
+                }
+                Some(ClusterName::Service { namespace, name })
+            }
             None => ClusterName::parse(text, self.index),
         };
         match name {
@@ -119,7 +128,9 @@ impl QueryContext<'_> {
         }
         let pattern = match (self.parse_endpoint(text), self.namespace) {
             // Pods of a namespace use the plain names of its Services.
-            (Err(_), Some(namespace)) if self.index.has_service(namespace, text) => {
+            (Err(_) | Ok(EndpointPattern::IngressProxy), Some(namespace))
+                if self.index.has_service(namespace, text) =>
+            {
                 return self.service((namespace, text), transport, depth);
             }
             (pattern, _) => pattern?,
@@ -178,6 +189,7 @@ format!("{name} is not in the cluster's domain {}, so it counts as a name outsid
             | EndpointPattern::Namespace(_)
             | EndpointPattern::IpBlock(_)
             | EndpointPattern::DomainName(_)
+            | EndpointPattern::IngressProxy
             | EndpointPattern::World => None,
         }
     }
@@ -202,6 +214,21 @@ format!("{name} is not in the cluster's domain {}, so it counts as a name outsid
             let text = format!("{namespace}/service/{name}");
             return Ok(Destination { text, note: Some(note), ..target });
         }
+        if let Some(pods) = self.missing_service((namespace, name)) {
+            return Ok(Destination {
+                text: qualified_name(&pods),
+                targets: vec![(
+                    Target::Pattern(EndpointPattern::from_workload(&pods)),
+                    transport.1,
+                )],
+                via: Via::Address,
+                note: Some(format!(
+                    "Service {full_name} is not in the files, so the port counts as that of its pods"
+                )),
+                name: Some(format!("{name}.{namespace}.svc")),
+                external_clients: ExternalClients::Alike,
+            });
+        }
         let Some(route) = self.index.route_to_service((namespace, name), transport) else {
             let services =
                 self.index.services().map(|(namespace, name)| format!("{namespace}/{name}"));
@@ -213,6 +240,12 @@ format!("{name} is not in the cluster's domain {}, so it counts as a name outsid
         let text = format!("{namespace}/service/{name}");
         let dns_name = format!("{name}.{namespace}.svc");
         Ok(forwarded(text, route, transport, Some(dns_name)))
+    }
+
+    /// The stand-in for the pods of a Service that is not among the objects.
+    fn missing_service(&self, (namespace, name): (&str, &str)) -> Option<Workload> {
+        let pods = Workload::new(namespace, SERVICE, name);
+        (!self.index.has_service(namespace, name) && self.index.has_workload(&pods)).then_some(pods)
     }
 
     /// The endpoint with this host name among those of a Service.
@@ -235,7 +268,7 @@ format!("{name} is not in the cluster's domain {}, so it counts as a name outsid
     }
 
     /// The namespace and name in `[NAMESPACE/]svc/NAME`; `None` if `text` has another form.
-    fn parse_service(&self, text: &str) -> Result<Option<(String, String)>, QueryError> {
+    pub(super) fn parse_service(&self, text: &str) -> Result<Option<(String, String)>, QueryError> {
         Ok(match text.split('/').collect::<Vec<_>>()[..] {
             [namespace, "svc" | "service" | "services", name] => {
                 Some((namespace.to_owned(), name.to_owned()))
@@ -330,7 +363,7 @@ fn server_name(server: &Server) -> String {
 }
 
 /// The pattern that matches exactly this endpoint; `None` for pods without a name.
-fn pattern_of(endpoint: &Endpoint) -> Option<EndpointPattern> {
+pub(super) fn pattern_of(endpoint: &Endpoint) -> Option<EndpointPattern> {
     match endpoint {
         Endpoint::Pod(pod) => Some(EndpointPattern::Pod {
             namespace: Some(pod.namespace.to_string()),

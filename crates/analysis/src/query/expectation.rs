@@ -9,8 +9,9 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
-use netenf_policy::{Endpoint, Explanation, Protocol, TransportSet};
+use netenf_policy::{Endpoint, Explanation, Policy, Protocol, TransportSet};
 
 use super::connection::{Ends, Server};
 use super::destination::Target;
@@ -20,9 +21,11 @@ use crate::endpoint::EndpointPattern;
 use crate::error::QueryError;
 use crate::reachability::Reachability;
 
+mod doubt;
 mod end;
 mod pair;
 
+use doubt::StandIns;
 use end::{End, Exception};
 
 /// The most failed pairs that an evaluation describes.
@@ -85,6 +88,7 @@ pub struct Counterexample {
 pub struct Checker<'a> {
     context: QueryContext<'a>,
     reach: &'a Reachability,
+    stand_ins: StandIns<'a>,
     /// For all ports: the policies with unknown verdicts as allowed.
     permissive: OnceCell<Reachability>,
     forwarded_ports: OnceCell<BTreeSet<(Protocol, u16)>>,
@@ -102,9 +106,19 @@ struct Servers<'q> {
 type Way = (Query, bool);
 
 impl<'a> Checker<'a> {
-    /// A checker for these objects and policies.
-    pub fn new(context: QueryContext<'a>, reach: &'a Reachability) -> Self {
-        Self { context, reach, permissive: OnceCell::new(), forwarded_ports: OnceCell::new() }
+    /// A checker for these objects and `policies`, which are compiled in `reach`.
+    pub fn new(
+        context: QueryContext<'a>,
+        reach: &'a Reachability,
+        policies: &'a [Arc<Policy>],
+    ) -> Self {
+        Self {
+            context,
+            reach,
+            stand_ins: StandIns::new(context.index, policies),
+            permissive: OnceCell::new(),
+            forwarded_ports: OnceCell::new(),
+        }
     }
 
     /// Evaluates every pair. Fails if an end or an exception matches nothing.
@@ -152,6 +166,21 @@ impl<'a> Checker<'a> {
         let mut unforwarded = (UNUSUAL_PORT.1..=u16::MAX).map(|port| (Protocol::Tcp, port));
         let direct =
             parse(unforwarded.find(|port| !forwarded.contains(port)).unwrap_or(UNUSUAL_PORT));
+        // Only Services, nodes and addresses forward ports.
+        if let Ok(query) = &direct
+            && let [
+                (
+                    Target::Pattern(
+                        EndpointPattern::Workload { .. }
+                        | EndpointPattern::Namespace(_)
+                        | EndpointPattern::World,
+                    ),
+                    _,
+                ),
+            ] = query.targets[..]
+        {
+            return Ok(vec![(direct?, true)]);
+        }
         let is_direct = |query: &Query| {
             direct.as_ref().is_ok_and(|direct| {
                 let own = direct.targets.iter().map(|(target, _)| (target, query.port));
@@ -196,7 +225,10 @@ impl<'a> Checker<'a> {
                 // No address shows what a rule for a domain name opens.
                 if pattern == Some(&EndpointPattern::World) && matches!(expected, Expected::Deny(_))
                 {
-                    end.names = self.reach.named_servers(&clients.endpoints);
+                    end.names = self.reach.named_servers(
+                        &clients.endpoints,
+                        self.stand_ins.possible_names(&clients.endpoints),
+                    );
                 }
                 let port = if *is_for_all_ports { None } else { Some(port) };
                 servers.push(Servers { query, end, port });
@@ -218,7 +250,9 @@ impl<'a> Checker<'a> {
             end.names.iter().map(|(_, name)| Endpoint::DomainName(name.clone())).collect();
         let mut pairs = self.reach.distinct_pairs(clients, &end.endpoints);
         let named = self.reach.distinct_pairs(clients, &names).into_iter();
-        pairs.extend(named.filter(|pair| self.may_allow(pair, transport)));
+        pairs.extend(named.filter(|pair| {
+            self.may_allow(pair, transport) || self.find_doubt(query, pair, transport).is_some()
+        }));
         for pair in &pairs {
             let counterexample = match (expected, transport) {
                 (Expected::Allow(_), Some(transport)) => {
@@ -228,7 +262,9 @@ impl<'a> Checker<'a> {
                 (_, None) => self.find_open_ports(pair),
             };
             evaluation.pairs += 1;
-            if let Some(counterexample) = counterexample {
+            if let Some(counterexample) =
+                counterexample.or_else(|| self.find_doubt(query, pair, transport))
+            {
                 evaluation.failed += 1;
                 if evaluation.examples.len() < MAX_EXAMPLES {
                     evaluation.examples.push(counterexample);

@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use netenf_learn::Workload;
-use netenf_policy::{Direction, Endpoint, Layer, Policy, PolicyObject, Protocol, Selector};
+use netenf_policy::{
+    Direction, Endpoint, Labels, Layer, Peer, Policy, PolicyObject, Protocol, Selector, Tier,
+};
 use netenf_proposals::backend::Target;
 
 use crate::reachability::Reachability;
-
-/// The labels that usually name an application.
-const NAME_LABELS: [&str; 4] = ["app", "app.kubernetes.io/name", "k8s-app", "name"];
 
 /// A rule that one end of a connection lacks.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,9 +29,11 @@ pub struct MissingRule {
     pub lookups: Option<String>,
     /// The policies of this layer and direction that select the subject.
     pub policies: Vec<SelectingPolicy>,
+    /// Those of the other direction.
+    pub opposite_policies: Vec<SelectingPolicy>,
 }
 
-/// The pods of a workload or of a proxy.
+/// The pods of a workload, a proxy or a namespace.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Subject {
     /// Their namespace.
@@ -41,7 +42,7 @@ pub struct Subject {
     pub name: Arc<str>,
     /// Their name in messages.
     pub title: String,
-    /// Never empty.
+    /// Empty for a namespace.
     pub selector: Selector,
 }
 
@@ -52,7 +53,9 @@ pub struct SelectingPolicy {
     pub object: PolicyObject,
     /// The path of one of its rules, such as `specs[1].ingress[0]`, if its kind can have several specs.
     pub rule_path: Option<Arc<str>>,
-    /// Whether it is also for other workloads, known or not.
+    /// Its tier.
+    pub tier: Tier,
+    /// Whether it is also for other workloads, or is a default-deny.
     pub is_shared: bool,
 }
 
@@ -62,6 +65,18 @@ impl MissingRule {
         (self.layer, self.direction, &self.subject)
             == (other.layer, other.direction, &other.subject)
             && (&self.peer, &self.identity) == (&other.peer, &other.identity)
+            && self.is_staged() == other.is_staged()
+    }
+
+    /// Whether only staged policies of Calico lack it.
+    pub fn is_staged(&self) -> bool {
+        !self.policies.is_empty()
+            && self.policies.iter().all(|policy| policy.object.kind.starts_with("Staged"))
+    }
+
+    /// Whether it admits every client, since the mesh cannot tell this one from others.
+    pub fn is_for_every_client(&self) -> bool {
+        self.layer == Layer::Mesh && self.identity.is_none()
     }
 }
 
@@ -84,16 +99,19 @@ impl SelectingPolicy {
         };
         let is_subject = |endpoint: &Endpoint| {
             let pod = endpoint.as_pod();
-            pod.is_some_and(|pod| pod.namespace == first.namespace && pod.labels == first.labels)
+            pod.is_some_and(|pod| {
+                pod.namespace == first.namespace && subject.selector.matches(&pod.labels)
+            })
         };
         let is_shared = |policy: &Policy| {
-            // A policy is meant for other pods too, unless it asks for the name or the whole selector.
-            let requires = |key: &str| {
-                !policy.subject.pods.matches(&first.labels.filtered(|other| other != key))
+            let is_specific = if subject.selector.is_empty() {
+                let mut rules = policy.rules(direction).into_iter().flatten();
+                policy.subject.pods.is_empty()
+                    && policy.object.namespace.is_some()
+                    && rules.any(|rule| !rule.peers.is_empty())
+            } else {
+                !policy.subject.pods.matches(&Labels::default())
             };
-            let keys = || subject.selector.labels.iter().map(|(key, _)| key);
-            let is_specific = keys().filter(|key| NAME_LABELS.contains(key)).any(requires)
-                || (keys().len() > 0 && keys().all(requires));
             let others =
                 workloads.iter().filter(|(_, endpoints)| !endpoints.iter().any(is_subject));
             !is_specific
@@ -109,8 +127,37 @@ impl SelectingPolicy {
                 .into_iter()
                 .flatten()
                 .find_map(|rule| rule.name.clone()),
+            tier: policy.tier.clone(),
             is_shared: is_shared(policy),
         };
         policies.map(describe).collect()
     }
+}
+
+/// The peer as the `policies` of the subject name it already, or else without the label of its shard.
+pub(super) fn usual_peer<'a>(
+    peer: Target,
+    policies: impl Iterator<Item = &'a Arc<Policy>>,
+    workloads: &[(Workload, Vec<Endpoint>)],
+) -> Target {
+    let Target::Pods(namespace, mut selector) = peer else { return peer };
+    let of_all_shards = selector.labels.filtered(|key| !key.ends_with("/shard"));
+    if !of_all_shards.is_empty() {
+        selector.labels = of_all_shards;
+    }
+    let is_same = |known: &&Selector| {
+        let near = workloads.iter().filter(|(workload, _)| workload.namespace == namespace);
+        let mut pods = near.flat_map(|(_, pods)| pods).filter_map(Endpoint::as_pod);
+        !known.labels.is_empty()
+            && known.requirements.is_empty()
+            && selector.labels.contains_all(&known.labels)
+            && pods.all(|pod| known.matches(&pod.labels) == selector.matches(&pod.labels))
+    };
+    let rules = policies.flat_map(|policy| policy.ingress.iter().chain(&policy.egress).flatten());
+    let mut known = rules.flat_map(|rule| &rule.peers).filter_map(|peer| {
+        let Peer::Pods(set) = peer else { return None };
+        (set.only_namespace() == Some(&*namespace)).then_some(&set.pods)
+    });
+    let known = known.find(is_same).cloned();
+    Target::Pods(namespace.clone(), known.unwrap_or(selector))
 }

@@ -46,6 +46,7 @@ pub(super) fn host_network(pattern: &EndpointPattern, endpoints: &[Endpoint]) ->
         EndpointPattern::Workload { .. } | EndpointPattern::Pod { .. } => true,
         EndpointPattern::Namespace(_)
         | EndpointPattern::Node(_)
+        | EndpointPattern::IngressProxy
         | EndpointPattern::AnyNode
         | EndpointPattern::IpBlock(_)
         | EndpointPattern::World

@@ -4,21 +4,26 @@ use std::collections::BTreeSet;
 
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_policy::address_range::AddressRange;
-use netenf_policy::dns::DomainName;
+
 use netenf_policy::{
-    DecisionReason, Direction, Endpoint, Layer, MeshMode, Protocol, Selector, TransportSet,
+    Condition, DecisionReason, DefaultAction, Direction, Endpoint, Layer, MeshMode, Protocol,
+    Selector, TransportSet,
 };
 use netenf_proposals::backend::Target;
 
 use super::destination::Target as Destination;
-use super::peer_group::{PeerGroup, resolve};
+use super::missing_rule::usual_peer;
+use super::peer_group::PeerGroup;
 use super::{MissingRule, Query, QueryContext, SelectingPolicy, Subject};
 use crate::connection::denied_end::DeniedEnd;
-use crate::connection::dns::{Dns, DnsVerdict};
+use crate::connection::dns::Dns;
 use crate::connection::{Call, CallEnds, HopEnd, Route, Via};
 use crate::endpoint::endpoint_name;
 use crate::error::QueryError;
 use crate::reachability::{LinkEndpoint, Reachability};
+
+mod lookup;
+mod node_port;
 
 /// What it takes to allow a connection.
 #[derive(Debug, Default)]
@@ -27,6 +32,8 @@ pub struct Opening {
     pub rules: Vec<MissingRule>,
     /// Why no added rule can allow it.
     pub obstacles: BTreeSet<String>,
+    /// Why no added rule can allow it once staged policies are in force.
+    pub staged_denials: BTreeSet<String>,
     /// What the rules leave denied.
     pub notes: BTreeSet<String>,
     clients: Vec<PeerGroup>,
@@ -38,6 +45,8 @@ pub struct Opening {
 struct Server {
     group: PeerGroup,
     transport: (Protocol, u16),
+    /// Whether the query names a Service or a node port that leads to them.
+    is_forwarded: bool,
 }
 
 /// A call between two groups.
@@ -65,22 +74,25 @@ impl Query {
         context: &QueryContext<'_>,
         reach: &Reachability,
     ) -> Result<Opening, QueryError> {
-        let (index, workloads) = (context.index, context.workloads_with_endpoints());
-        let sources = resolve(context, reach, &self.from)?;
-        let clients = PeerGroup::split(index, &workloads, Some(&self.from), sources);
+        let (index, mut finder) = (context.index, Finder::new(context, reach));
+        let sources = context.resolve(&self.from, reach)?.endpoints;
+        let clients = PeerGroup::split(index, &finder.workloads, Some(&self.from), sources);
         let mut servers = Vec::new();
         for (destination, port) in &self.targets {
             let (pattern, endpoints) = match destination {
                 Destination::Endpoint(endpoint) => (None, vec![endpoint.clone()]),
-                Destination::Pattern(pattern) => (Some(pattern), resolve(context, reach, pattern)?),
+                Destination::Pattern(pattern) => {
+                    (Some(pattern), context.resolve(pattern, reach)?.endpoints)
+                }
             };
-            let groups = PeerGroup::split(index, &workloads, pattern, endpoints);
-            servers.extend(
-                groups.into_iter().map(|group| Server { group, transport: (self.protocol, *port) }),
-            );
+            let groups = PeerGroup::split(index, &finder.workloads, pattern, endpoints);
+            servers.extend(groups.into_iter().map(|group| Server {
+                group,
+                transport: (self.protocol, *port),
+                is_forwarded: pattern.is_none(),
+            }));
         }
-        let dns = Dns::new(index, reach, index.dns());
-        let mut finder = Finder { context, reach, workloads, dns, opening: Opening::default() };
+
         let mut denials = Vec::new();
         for client in &clients {
             for server in &servers {
@@ -88,6 +100,10 @@ impl Query {
                 denials.push(finder.add_call(call, &self.via));
                 finder.add_lookup(call, self.name.is_some());
             }
+        }
+        for server in &servers {
+            let of_nodes = finder.add_node_port(&self.from, &clients, server);
+            finder.opening.obstacles.extend(of_nodes);
         }
         // A deny rule for a part of a range, such as the metadata service, is meant to stay.
         let is_range = |group: &PeerGroup| matches!(group.targets[..], [Target::Block(block)] if block.prefix_len() < block.max_prefix_len());
@@ -110,6 +126,30 @@ impl Query {
 // === impl Opening ===
 
 impl Opening {
+    /// What is not known about a release that decides at one of the ends, in words.
+    pub fn doubt(&self, reach: &Reachability) -> Option<String> {
+        let groups = self.clients.iter().chain(self.servers.iter().map(|server| &server.group));
+        groups.flat_map(|group| &group.endpoints).find_map(|end| {
+            let end = reach.prepare(end.clone());
+            let mut policies = reach
+                .in_force(Direction::Ingress, &end)
+                .filter(|policy| policy.object.is_release());
+            // Only the rules for every peer are about this end.
+            policies.find_map(|policy| match policy.all_peers().next()?.conditions().next()? {
+                Condition::Unknown(reason) => {
+                    Some(format!("{} decides, and {reason}", policy.object))
+                }
+                _ => None,
+            })
+        })
+    }
+
+    /// Adds what the same query lacks once staged policies are in force.
+    pub fn add_staged(&mut self, staged: Self) {
+        self.staged_denials = staged.obstacles;
+        self.rules.extend(staged.rules);
+    }
+
     /// The ports between two ends that the query asks for.
     pub fn asked_ports(&self, source: &LinkEndpoint, destination: &LinkEndpoint) -> TransportSet {
         let mut ports = TransportSet::default();
@@ -125,7 +165,18 @@ impl Opening {
 
 // === impl Finder ===
 
-impl Finder<'_> {
+impl<'a> Finder<'a> {
+    fn new(context: &'a QueryContext<'a>, reach: &'a Reachability) -> Self {
+        let dns = Dns::new(context.index, reach, context.index.dns());
+        Self {
+            context,
+            reach,
+            workloads: context.workloads_with_endpoints(),
+            dns,
+            opening: Opening::default(),
+        }
+    }
+
     /// Adds the missing rules of a call, and returns the rules that deny it, in words.
     fn add_call(&mut self, between: GroupCall<'_>, via: &Via) -> Vec<String> {
         let (index, transport) = (self.context.index, between.transport);
@@ -164,11 +215,19 @@ impl Finder<'_> {
                 selector: Selector::of_labels(labels.clone()),
             }),
             None | Some(HopEnd::Own | HopEnd::Service(..) | HopEnd::Address(_)) => {
-                own.subject(self.context.index)
+                self.subject(own, end.layer, end.direction)
             }
         };
         let Some(subject) = subject else { return self.add_obstacle(own) };
-        let rule = self.rule(end.layer, end.direction, subject, &end.subjects, transport);
+        let mut rule = self.rule(end.layer, end.direction, subject, &end.subjects, transport);
+        // A rule in another tier than the one that denies has no effect, or overrides too much.
+        if let DecisionReason::Isolated(objects) = &end.reason
+            && let Some(denying) =
+                rule.policies.iter().find(|policy| objects.contains(&policy.object))
+        {
+            let tier = denying.tier.name.clone();
+            rule.policies.retain(|policy| policy.tier.name == tier);
+        }
         if end.layer == Layer::Mesh {
             // A client outside the mesh, or one that skips its proxy, has no identity to name.
             let pod = client.endpoints[0].as_pod();
@@ -193,7 +252,7 @@ impl Finder<'_> {
             }
             for peer in peers {
                 self.add(MissingRule {
-                    peer,
+                    peer: self.peer(peer, end.direction, &end.subjects[0]),
                     ports: vec![(transport.0, needed.port)],
                     ..rule.clone()
                 });
@@ -201,74 +260,37 @@ impl Finder<'_> {
         }
     }
 
-    /// Adds what the client lacks to resolve the name of the server, or to use it as its DNS server.
-    fn add_lookup(&mut self, call: GroupCall<'_>, is_named: bool) {
-        let GroupCall { client, server, transport } = call;
-        let Some(pod) = client.endpoints.first().filter(|pod| pod.as_pod().is_some()) else {
-            return;
-        };
+    /// The pods that get the rule of `group`: a whole namespace if the query names it, and all of its pods
+    /// are isolated anyway.
+    fn subject(&self, group: &PeerGroup, layer: Layer, direction: Direction) -> Option<Subject> {
         let index = self.context.index;
-        let is_denied =
-            matches!(self.dns.evaluate(&self.reach.prepare(pod.clone())), DnsVerdict::Denied(..));
-        let mut resolvers = Vec::new();
-        for (endpoint, port) in self.dns.endpoints() {
-            let groups = PeerGroup::split(index, &self.workloads, None, vec![endpoint.clone()]);
-            resolvers.extend(groups.into_iter().map(|group| (group, port)));
-        }
-        let is_dns = resolvers
-            .iter()
-            .any(|(group, port)| group.targets == server.targets && *port == transport.1);
-        // A call to an address needs no lookup, so DNS is not opened unasked.
-        if is_denied && !is_named && !is_dns {
-            let name =
-                client.subject(index).map_or_else(|| endpoint_name(pod), |subject| subject.title);
-            self.opening.notes.insert(format!(
-                "{name} cannot use DNS; if it calls by name, give --to a Service, such as svc/NAME:PORT"
-            ));
-            return;
-        }
-        let lookups = self.proxy_lookups(pod, server);
-        for (resolver, port) in &resolvers {
-            for protocol in [Protocol::Udp, Protocol::Tcp] {
-                if is_denied {
-                    let lookup =
-                        GroupCall { client, server: resolver, transport: (protocol, *port) };
-                    let denials = self.add_call(lookup, &Via::Address);
-                    self.opening
-                        .notes
-                        .extend(denials.iter().map(|denial| format!("DNS stays denied: {denial}")));
-                }
-                if let (Some(subject), Some(_)) = (client.subject(index), &lookups) {
-                    let rule = self.rule(
-                        Layer::Network,
-                        Direction::Egress,
-                        subject,
-                        &client.endpoints,
-                        (protocol, *port),
-                    );
-                    for peer in resolver.targets.iter().cloned() {
-                        self.add(MissingRule { peer, lookups: lookups.clone(), ..rule.clone() });
-                    }
-                }
+        if let [Target::Pods(namespace, selector)] = &group.targets[..]
+            && selector.is_empty()
+        {
+            let pod = self.reach.prepare(Endpoint::Pod(index.any_pod_in(namespace)));
+            let mut policies = self.reach.in_force(direction, &pod);
+            if policies.any(|policy| {
+                policy.tier.layer == layer
+                    && policy.tier.default_action != DefaultAction::Pass
+                    && policy.subject.pods.is_empty()
+            }) {
+                return Some(Subject {
+                    namespace: namespace.clone(),
+                    name: namespace.clone(),
+                    title: format!("namespace/{namespace}"),
+                    selector: Selector::default(),
+                });
             }
         }
+        group.subject(index)
     }
 
-    /// What Cilium's DNS proxy must pass so that a rule for the name of `server` works; `None` if it does
-    /// already, or if no such rule is needed.
-    fn proxy_lookups(&self, pod: &Endpoint, server: &PeerGroup) -> Option<String> {
-        let [Target::DomainName(name)] = &server.targets[..] else { return None };
-        let (allowed, domain) = (self.context.index.allowed_lookups(pod), DomainName::parse(name)?);
-        if allowed.is_empty() {
-            let has_rule = self.opening.rules.iter().any(|rule| rule.peer == server.targets[0]);
-            // A shorter list would refuse the names that the pod has looked up so far.
-            return if has_rule { Some("*".to_owned()) } else { None };
-        }
-        if allowed.iter().any(|pattern| pattern.matches(&domain)) {
-            None
-        } else {
-            Some(name.clone())
-        }
+    fn peer(&self, peer: Target, direction: Direction, subject: &Endpoint) -> Target {
+        usual_peer(
+            peer,
+            self.reach.in_force(direction, &self.reach.prepare(subject.clone())),
+            &self.workloads,
+        )
     }
 
     /// A rule of `subject` for every peer, which the caller narrows.
@@ -280,17 +302,22 @@ impl Finder<'_> {
         pods: &[Endpoint],
         transport: (Protocol, u16),
     ) -> MissingRule {
-        MissingRule {
-            layer,
-            direction,
-            policies: SelectingPolicy::of_subject(
+        let (_, opposite) = direction.subject_and_peer(Direction::Egress, Direction::Ingress);
+        let [policies, opposite_policies] = [direction, opposite].map(|direction| {
+            SelectingPolicy::of_subject(
                 self.reach,
                 &self.workloads,
                 layer,
                 direction,
                 &subject,
                 pods,
-            ),
+            )
+        });
+        MissingRule {
+            layer,
+            direction,
+            policies,
+            opposite_policies,
             subject,
             peer: Target::Anywhere,
             identity: None,

@@ -4,13 +4,11 @@ use ipnet::IpNet;
 use netenf_learn::label::PodOrigin;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, ExtendedTarget, Labels, Selector};
+use netenf_policy::{Endpoint, ExtendedTarget, ForeignEndpoint, Selector};
 use netenf_proposals::backend::Target;
 
-use super::{QueryContext, Subject, qualified_name};
+use super::{Subject, qualified_name};
 use crate::endpoint::EndpointPattern;
-use crate::error::QueryError;
-use crate::reachability::Reachability;
 
 /// The pods of one workload, or one other endpoint.
 #[derive(Debug, Clone)]
@@ -110,6 +108,9 @@ impl PeerGroup {
                 }
                 vec![Target::Pods(pod.namespace.clone(), selector)]
             }
+            (_, Endpoint::Foreign(ForeignEndpoint::IngressProxy)) => {
+                vec![Target::Extended(ExtendedTarget::IngressProxy)]
+            }
             (_, Endpoint::DomainName(_) | Endpoint::Foreign(_) | Endpoint::Unknown) => Vec::new(),
         }
     }
@@ -121,7 +122,9 @@ pub(crate) fn selector_of(
     workload: Option<&Workload>,
     pods: &[Endpoint],
 ) -> Selector {
-    let own = workload.and_then(|workload| index.selector(workload));
+    let own = workload.and_then(|workload| {
+        super::stand_in::release_selector(index, workload).or_else(|| index.selector(workload))
+    });
     own.filter(|selector| !selector.is_empty()).unwrap_or_else(|| {
         let labels = pods.iter().filter_map(Endpoint::as_pod).map(|pod| pod.labels.clone());
         let common = labels.reduce(|common, labels| common.intersection(&labels));
@@ -131,7 +134,7 @@ pub(crate) fn selector_of(
 }
 
 /// The workloads that have this pod, or an equal one if it has no name.
-fn owners<'a>(
+pub(super) fn owners<'a>(
     workloads: &'a [(Workload, Vec<Endpoint>)],
     endpoint: &Endpoint,
 ) -> impl Iterator<Item = &'a Workload> {
@@ -142,25 +145,4 @@ fn owners<'a>(
         })
     };
     workloads.iter().filter(move |(_, pods)| pods.iter().any(is_same)).map(|(workload, _)| workload)
-}
-
-/// The endpoints of a pattern. Cilium's rules name nodes and the API server without their addresses.
-pub(super) fn resolve(
-    context: &QueryContext<'_>,
-    reach: &Reachability,
-    pattern: &EndpointPattern,
-) -> Result<Vec<Endpoint>, QueryError> {
-    let stand_in = match pattern {
-        EndpointPattern::ApiServer => Some(Endpoint::api_server()),
-        EndpointPattern::AnyNode => Some(Endpoint::Node {
-            name: "".into(),
-            labels: Labels::default(),
-            addresses: Vec::new(),
-        }),
-        _ => None,
-    };
-    match (context.resolve(pattern, reach), stand_in) {
-        (Err(_), Some(endpoint)) if context.index.is_for_cilium() => Ok(vec![endpoint]),
-        (found, _) => Ok(found?.endpoints),
-    }
 }

@@ -10,6 +10,7 @@ use netenf_policy::Policy;
 use netenf_objects::object::Diagnostic;
 use netenf_objects::translation;
 use netenf_proposals::backend::BodyMut;
+use netenf_proposals::default_deny::{DefaultDeny, MAX_PARTS, exclude};
 use netenf_proposals::lifecycle::Resource;
 
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
@@ -51,6 +52,7 @@ pub fn applicable_policies(ours: &[Resource], scope: PolicyScope) -> ApplicableP
     };
     let mut applicable = ApplicablePolicies::default();
     ours.iter().filter(applies).for_each(|object| applicable.add(object));
+    applicable.leave_open(ours, scope);
     applicable
 }
 
@@ -100,6 +102,27 @@ impl ApplicablePolicies {
         if let Some((policy, diagnostics)) = object.translate() {
             self.policies.push(policy.into());
             self.diagnostics.extend(diagnostics);
+        }
+    }
+
+    /// Takes the workloads that are open by `ours` out of each default-deny.
+    pub fn leave_open(&mut self, ours: &[Resource], scope: PolicyScope) {
+        if scope == PolicyScope::AssumeProtect {
+            return;
+        }
+        let policies = || ours.iter().filter_map(Resource::as_policy);
+        for object in ours {
+            let Some(closing) = object.as_policy().and_then(DefaultDeny::of) else { continue };
+            let key = object.key();
+            let mut models = self.policies.iter_mut();
+            if let Some(model) =
+                models.find(|model| model.object.key() == (&key.namespace, &key.name))
+            {
+                exclude(
+                    Arc::make_mut(model),
+                    closing.excluded(&closing.open_pods(policies()), MAX_PARTS),
+                );
+            }
         }
     }
 

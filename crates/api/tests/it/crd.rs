@@ -165,17 +165,19 @@ fn our_fields_do_not_allow_null(#[case] definition: Value) {
 #[rstest]
 #[case::proposal(proposal())]
 #[case::policy(policy())]
-fn only_the_spec_the_backend_and_extended_peers_have_validation_rules(#[case] definition: Value) {
+fn only_the_object_its_spec_the_backend_and_extended_peers_have_validation_rules(
+    #[case] definition: Value,
+) {
     assert_eq!(
         paths_with(&definition, "x-kubernetes-validations"),
-        [".spec", ".spec.backend", ".spec.extendedRules[].peer"].map(str::to_owned).into()
+        ["", ".spec", ".spec.backend", ".spec.extendedRules[].peer"].map(str::to_owned).into()
     );
     let rules = |path| at(&definition, path)["x-kubernetes-validations"].as_array().unwrap();
     assert_eq!(
         rules(".spec.backend"),
         &[json!({"rule": "self == oldSelf", "message": "backend is immutable"})]
     );
-    assert_eq!(rules(".spec").len(), 5);
+    assert_eq!(rules(".spec").len(), 4);
 }
 
 /// Every other field is optional.

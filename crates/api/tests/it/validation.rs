@@ -18,7 +18,7 @@ const IMMUTABLE: &str = "backend is immutable";
 fn messages<Kind: CustomResourceExt>(spec: &str, old: Option<&str>) -> Vec<String> {
     let definition = serde_json::to_value(Kind::crd()).unwrap();
     let schema = &definition["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
-    let object = |spec: &str| json!({"spec": serde_saphyr::from_str::<Value>(spec).unwrap()});
+    let object = |spec: &str| json!({"metadata": {"name": "web"}, "spec": serde_saphyr::from_str::<Value>(spec).unwrap()});
     match Validator::new().validate(schema, &object(spec), old.map(object).as_ref()) {
         Ok(()) => Vec::new(),
         Err(errors) => errors.into_vec().into_iter().map(|error| error.message).collect(),

@@ -81,9 +81,21 @@ fn rules_of_hooks<'a>(derivation: &Derivation<'_>, policy: &Policy<'a>) -> Optio
 }
 
 fn is_hook(workload: &Workload<'_>) -> bool {
-    let mut events =
-        [HELM_HOOK, ARGO_HOOK].into_iter().filter_map(|name| workload.document.annotation(name));
-    events.any(|event| event.to_lowercase().contains("pre"))
+    tool_of_hook(workload.document).is_some()
+}
+
+/// The tool that runs the object before it applies ordinary ones.
+pub(crate) fn tool_of_hook(document: &crate::document::Document) -> Option<Tool> {
+    let is_early = |name| {
+        document.annotation(name).is_some_and(|events| events.to_lowercase().contains("pre"))
+    };
+    let is_in_early_wave = document.annotation(ARGO_HOOK) == Some("Sync")
+        && document.annotation(SYNC_WAVE).is_some_and(|wave| wave.starts_with('-'));
+    if is_early(ARGO_HOOK) || is_in_early_wave {
+        Some(Tool::ArgoCd)
+    } else {
+        is_early(HELM_HOOK).then_some(Tool::Helm)
+    }
 }
 
 /// The object with the rules of `policy` instead of its own.
@@ -108,10 +120,12 @@ fn with_rules(mut object: Value, policy: &Policy<'_>) -> Value {
     object
 }
 
-fn hook_copy(mut object: Value, name: &str, tool: Tool) -> Value {
-    let annotations: &[(&str, &str)] = match tool {
+/// The annotations of a policy that is applied before all other hooks, and removed after them.
+pub fn hook_annotations(tool: Tool) -> &'static [(&'static str, &'static str)] {
+    match tool {
         Tool::ArgoCd => &[
             (ARGO_HOOK, "PreSync"),
+            (SYNC_WAVE, EARLY),
             (
                 "argocd.argoproj.io/hook-delete-policy",
                 "BeforeHookCreation,HookSucceeded,HookFailed",
@@ -122,8 +136,11 @@ fn hook_copy(mut object: Value, name: &str, tool: Tool) -> Value {
             ("helm.sh/hook-weight", EARLY),
             ("helm.sh/hook-delete-policy", "before-hook-creation,hook-succeeded,hook-failed"),
         ],
-    };
-    for (key, value) in annotations {
+    }
+}
+
+fn hook_copy(mut object: Value, name: &str, tool: Tool) -> Value {
+    for (key, value) in hook_annotations(tool) {
         object["metadata"]["annotations"][key] = (*value).into();
     }
     object["metadata"]["name"] = format!("{name}-hook").into();

@@ -1,7 +1,13 @@
 //! Applies changed objects to those that declare connections.
 
+use std::collections::BTreeSet;
+
+use netenf_learn::Workload;
+use serde_json::Value;
+
 use super::Declarations;
 use crate::Document;
+use crate::backend::delivery::{Tool, tool_of_hook};
 use crate::json::Fields as _;
 
 impl Declarations {
@@ -19,6 +25,43 @@ impl Declarations {
                 && old.version_of(new).is_none_or(|old| old.value["spec"] != new.value["spec"])
         });
         changed.map(Document::describe).collect()
+    }
+
+    /// The kind, the namespace and the name of each object.
+    pub fn names(&self) -> impl Iterator<Item = Workload> {
+        self.documents.objects.iter().map(name)
+    }
+
+    /// The objects that run before the rest of their release is applied.
+    pub fn hooks(&self) -> Vec<(Workload, Tool)> {
+        self.documents
+            .objects
+            .iter()
+            .filter_map(|document| Some((name(document), tool_of_hook(document)?)))
+            .collect()
+    }
+
+    /// The workloads of `old` that these lack, each with a new one that runs the same program.
+    pub fn renamed(&self, old: &Self) -> BTreeSet<(Workload, Workload)> {
+        let mut pairs = BTreeSet::new();
+        for new in self
+            .documents
+            .objects
+            .iter()
+            .filter(|new| program(new).is_some() && old.version_of(new).is_none())
+        {
+            let alike = old
+                .documents
+                .objects
+                .iter()
+                .filter(|old| old.namespace == new.namespace && program(old) == program(new));
+            pairs.extend(
+                alike
+                    .filter(|old| self.version_of(old).is_none())
+                    .map(|old| (name(old), name(new))),
+            );
+        }
+        pairs
     }
 
     /// Adds the objects of `old` that these do not replace. A Service keeps its address.
@@ -42,4 +85,29 @@ impl Declarations {
                 && object.is(wanted.group(), wanted.kind())
         })
     }
+}
+
+fn name(object: &Document) -> Workload {
+    Workload::new(object.namespace.clone(), object.kind(), object.name())
+}
+
+/// What a new name does not change about a workload: its kind, its image, its command and its release.
+fn program(workload: &Document) -> Option<(&str, &str, [&Value; 4])> {
+    let template = match workload.kind() {
+        "CronJob" => workload.value.at("spec.jobTemplate.spec.template"),
+        _ => workload.value.at("spec.template"),
+    };
+    let (main, labels) =
+        (template.items("spec.containers").first()?, template.at("metadata.labels"));
+    let image = main.text("image")?.rsplit('/').next()?.split([':', '@']).next()?;
+    Some((
+        workload.kind(),
+        image,
+        [
+            &main["command"],
+            &main["args"],
+            &labels["app.kubernetes.io/instance"],
+            &labels["release"],
+        ],
+    ))
 }

@@ -286,6 +286,7 @@ fn add_address<'a>(
             );
         }
         Host::UnknownService if address.has_shape() || is_named => {
+            evidence.may_be_unused |= setting.is_file && may_be_property(compiler, address);
             report_unknown(compiler, &source, setting, address, evidence);
         }
         Host::Other if workload.has_pod_named(&address.host) => {
@@ -312,6 +313,15 @@ fn add_address<'a>(
         }
         Host::Outside(_) | Host::UnknownService | Host::Other => {}
     }
+}
+
+/// Whether nothing but its key shows that `a.b` is a Service, and no property in a script.
+fn may_be_property(compiler: &Compiler<'_, '_>, address: &Address) -> bool {
+    let is_unknown =
+        |name: &str| !name.contains('.') && !compiler.inventory.namespaces.contains_key(name);
+    !address.has_shape()
+        && address.sibling_port.is_none()
+        && address.host.split_once('.').is_some_and(|(_, namespace)| is_unknown(namespace))
 }
 
 /// Whether a script has the address as data for a program, as in `vault write path url=ADDRESS`. A

@@ -55,7 +55,7 @@ pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document)
 }
 
 /// Whether a workload has the labels of a controller in the table.
-pub(super) fn is_known(workload: &Workload<'_>) -> bool {
+pub(crate) fn is_known(workload: &Workload<'_>) -> bool {
     CONTROLLERS.iter().any(|controller| controller.runs_in(workload, ""))
 }
 

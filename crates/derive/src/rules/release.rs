@@ -70,7 +70,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
 /// The values of a release, each with its field.
 pub(crate) fn values(document: &Document) -> Vec<(String, Value)> {
     let parse = |(path, value): (String, &Value)| match value.as_str() {
-        Some(text) => Some((path, serde_saphyr::from_str(text).ok()?)),
+        Some(text) => Some((path, netenf_objects::object::from_yaml(text).ok()?)),
         None => Some((path, value.clone())),
     };
     VALUES.iter().flat_map(|field| document.value.all(field)).filter_map(parse).collect()
@@ -86,7 +86,7 @@ fn values_from<'a>(inventory: &Inventory<'a>, release: &'a Document) -> Vec<(Str
         let map = inventory.find("ConfigMap", &release.namespace, reference.text("name")?)?;
         let text =
             map.value["data"][reference.text("valuesKey").unwrap_or("values.yaml")].as_str()?;
-        Some((path, serde_saphyr::from_str(text).ok()?))
+        Some((path, netenf_objects::object::from_yaml(text).ok()?))
     };
     whole.filter_map(parse).collect()
 }

@@ -33,6 +33,7 @@ struct Run {
     /// The `resourceVersion` up to which it enforces NetworkPolicies.
     version: Option<u64>,
     has_extended_rules: bool,
+    sees_drops: bool,
     resolver: Option<IpAddr>,
 }
 
@@ -62,6 +63,16 @@ impl AgentStates {
         outdated.map(|(node, _)| node.clone()).collect()
     }
 
+    /// For each node, whether its agent enforces policies or reports what others drop.
+    pub fn drop_visibility(&self) -> Vec<(Arc<str>, bool)> {
+        let sees = |run: &Run| run.sees_drops || run.version.is_some();
+        self.lock()
+            .nodes
+            .iter()
+            .map(|(node, runs)| (node.clone(), runs.values().any(sees)))
+            .collect()
+    }
+
     /// The addresses at which nodes answer DNS queries themselves, and each change of them.
     pub fn resolvers(&self) -> watch::Receiver<BTreeSet<IpAddr>> {
         self.resolvers.subscribe()
@@ -78,6 +89,7 @@ impl AgentStates {
         let runs = state.nodes.entry(first.node.as_str().into()).or_default();
         let run = runs.entry(first.run.clone()).or_default();
         run.streams += 1;
+        run.sees_drops = first.sees_drops;
         run.resolver = first.local_resolver.parse().ok();
         runs.retain(|_, run| run.streams > 0);
         self.publish_resolvers(&state);
@@ -91,6 +103,7 @@ impl AgentStates {
             run.version = (version > 0).then_some(version);
             run.has_extended_rules = report.enforces_extended_rules;
         }
+        run.sees_drops = report.sees_drops;
         let resolver = report.local_resolver.parse().ok();
         if std::mem::replace(&mut run.resolver, resolver) != resolver {
             self.publish_resolvers(&state);

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use netenf_learn::{
-    Direction, DropReason, Entities, Event, FlowEndpoint, Icmp, LostEvents, Network, Observation,
-    PodName, PolicyRef, Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags, Timestamp,
-    Transport, Verdict, WorkloadName,
+    DenialKind, Direction, DropReason, Entities, Event, FlowEndpoint, Icmp, LostEvents, Network,
+    Observation, PodName, PolicyRef, Provider, ReportedIdentity, Reporter, ServiceRef, TcpFlags,
+    Timestamp, Transport, Verdict, WorkloadName,
 };
 use netenf_proto::netenf::v1;
 
@@ -173,6 +173,13 @@ impl Converter {
             service_address: service_address
                 .map_err(|_| "the service's address is not ADDRESS:PORT")?,
             idle_since: report.idle_since.as_ref().and_then(plausible_timestamp),
+            denial_kind: (verdict == Verdict::Dropped && direction.is_none())
+                .then_some(DenialKind::Unknown),
+            opened_at: report
+                .last_opened
+                .as_ref()
+                .and_then(plausible_timestamp)
+                .map(|time| time.min(context.end)),
             denied_by,
             service: self.service(&to.service)?,
             ..Observation::new(Provider::Node, Event::Connection, source, destination)
@@ -318,7 +325,7 @@ fn reporting_side(
     let (side, subject) = match v1::Direction::try_from(edge.direction) {
         Ok(v1::Direction::Egress) => ((Direction::Egress, Reporter::Source), source),
         Ok(v1::Direction::Ingress) => ((Direction::Ingress, Reporter::Destination), destination),
-        Ok(v1::Direction::Unspecified) if has_addresses && verdict == Verdict::Forwarded => {
+        Ok(v1::Direction::Unspecified) if has_addresses && verdict != Verdict::Audit => {
             return Ok(None);
         }
         Ok(v1::Direction::Unspecified) | Err(_) => return Err("the direction is missing"),

@@ -3,6 +3,8 @@
 //! The learner does not evaluate policies: whether a denial violates a monitored policy is decided
 //! later.
 
+use std::sync::Arc;
+
 use netenf_policy::Protocol;
 
 use super::Learner;
@@ -84,6 +86,27 @@ impl<D: ClusterLookup> Learner<D> {
         if observation.provider == Provider::Node || has_unassigned_identity(observation) {
             return;
         }
+        self.count_audited(observation, protocol);
+    }
+
+    /// Counts a lookup that a DNS proxy refused, as a call to the name on the port of DNS.
+    pub(super) fn add_refused_lookup(&mut self, observation: &Observation) {
+        let Some(lookup) = &observation.dns else { return };
+        let name = lookup.query.trim_end_matches('.').to_ascii_lowercase();
+        let to_name = Observation {
+            destination: FlowEndpoint {
+                identity: Arc::default(),
+                address: None,
+                names: vec![name.into()],
+            },
+            destination_port: Some(crate::cluster_dns::PORT),
+            direction: Some(Direction::Egress),
+            ..observation.clone()
+        };
+        self.count_audited(&to_name, Some(Protocol::Udp));
+    }
+
+    fn count_audited(&mut self, observation: &Observation, protocol: Option<Protocol>) {
         let Ok(endpoints) = self.resolve_endpoints(observation) else { return };
         let key = denial_key(observation, endpoints, protocol);
         if self.audited.len() >= MAX_DENIALS && !self.audited.contains_key(&key) {

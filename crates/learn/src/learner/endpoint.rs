@@ -81,6 +81,11 @@ impl<D: ClusterLookup> Learner<D> {
         let source = self.resolve_cached(observation, &observation.source, true, node)?;
         let destination =
             self.resolve_cached(observation, &observation.destination, false, node)?;
+        if observation.was_found_idle()
+            && (self.is_deleted_pod(source) || self.is_deleted_pod(destination))
+        {
+            return Err(SkipReason::DeletedPod);
+        }
         self.count_lost_address(observation, source, destination);
         let source = match self.node_port_of(observation, (source, destination)) {
             Some(node_port) => self.identity_id(node_port)?,

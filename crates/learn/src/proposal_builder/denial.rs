@@ -5,6 +5,7 @@ use std::sync::Arc;
 use netenf_policy::Protocol;
 
 use crate::cluster_lookup::ClusterLookup;
+use crate::identity::Identity;
 use crate::learner::Learner;
 use crate::observation::{DenialKind, Direction, PolicyRef};
 use crate::proposal::{Denial, ObservedEndpoint};
@@ -65,6 +66,12 @@ fn merge_totals<'a, D: ClusterLookup>(
         let (source, mut destination) = (endpoint(source), endpoint(destination));
         if let Some(names) = peer::names_for_client(learner, groups, ids) {
             destination.peer.names = names;
+        }
+        // A DNS proxy matches the whole query, with its search domain.
+        if key.kind == Some(DenialKind::Lookup)
+            && let Identity::DnsName(name) = &learner.identities[ids.1 as usize].identity
+        {
+            destination.peer.names = vec![name.clone()];
         }
         let key = (
             source,

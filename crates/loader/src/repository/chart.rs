@@ -1,79 +1,164 @@
 //! Renders a copy of a chart, without the dependencies that would have to be downloaded.
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use serde_json::Value;
 
-use super::part::Manifest;
+use super::part::{Manifest, Part};
+use super::release::Release;
 use super::tree::{Tree, VALUES_FOLDERS, items};
+use crate::capabilities::{Capabilities, Destination};
 use crate::template::{CHART, run_quietly, write_file};
 
 /// The schema may refer to URLs, and the locks to what is left out.
 const LEFT_OUT: [&str; 4] = [".git", "Chart.lock", "requirements.lock", "values.schema.json"];
 
-/// How a chart is installed.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Release {
-    pub(super) name: String,
-    /// Files with values, from the chart's folder.
-    pub(super) files: Vec<PathBuf>,
-    /// Texts with values, which replace those of the files.
-    pub(super) values: Vec<String>,
-    /// The arguments of `--set`.
-    pub(super) parameters: Vec<String>,
+/// Renders the charts of a repository for its cluster.
+pub(super) struct Helm<'a> {
+    tree: &'a Tree<'a>,
+    destination: &'a Destination,
+    /// Finding them reads every file, so it waits until a chart is rendered.
+    capabilities: OnceCell<Capabilities>,
 }
 
-impl Release {
-    /// For a remote chart, those of its files that are in the repository. The others are in the chart.
-    pub(super) fn own_files(&self) -> impl Iterator<Item = &PathBuf> {
-        self.files.iter().filter(|file| file.is_absolute())
+/// A temporary folder that has a chart as `chart`.
+#[derive(Clone, Copy)]
+struct Workspace<'a> {
+    folder: &'a Path,
+    /// Where the paths of files with values begin.
+    origin: &'a Path,
+    flags: &'a [&'a str],
+    /// Whether the templates may ask for the cluster's APIs or version.
+    may_read_capabilities: bool,
+}
+
+impl<'a> Helm<'a> {
+    pub(super) const fn new(tree: &'a Tree<'a>, destination: &'a Destination) -> Self {
+        Self { tree, destination, capabilities: OnceCell::new() }
     }
-}
 
-/// Runs `helm template`, and adds what it leaves out to `unseen`.
-pub(super) fn render(
-    tree: &Tree<'_>,
-    folder: &Path,
-    (release, namespace): (&Release, &str),
-    unseen: &mut BTreeSet<String>,
-) -> Result<Vec<Manifest>, String> {
-    let copy = tempfile::tempdir().map_err(|error| error.to_string())?;
-    Copier { tree, unseen, open: Vec::new() }.copy(folder, &copy.path().join("chart"))?;
-    let files = release.files.iter().map(|file| tree.text(&tree.resolve(folder, file)?));
-    let text = template(copy.path(), (release, namespace), files.collect::<Result<_, _>>()?, &[])?;
-    let manifests = text.split("\n---\n# Source: ").skip(1).filter_map(|part| {
-        let (source, objects) = part.split_once('\n')?;
-        let template = source.split_once('/').and_then(|(_, path)| tree.resolve(folder, path).ok());
-        let file = tree.shown(&template.unwrap_or_else(|| folder.join(CHART)));
-        Some(Manifest::new(file, Some(format!("{objects}\n"))))
-    });
-    Ok(manifests.collect())
-}
-
-/// The objects of a chart that was downloaded.
-pub(super) fn render_archive(
-    tree: &Tree<'_>,
-    archive: &Path,
-    (release, namespace): (&Release, &str),
-) -> Result<String, String> {
-    let copy = tempfile::tempdir().map_err(|error| error.to_string())?;
-    std::fs::copy(archive, copy.path().join("chart")).map_err(|error| error.to_string())?;
-    let files = release.files.iter().map(|file| {
-        // Those that were found in the repository are absolute.
-        if file.is_relative() {
-            return Err(format!("its values in {} are not in the repository", file.display()));
+    /// Renders the chart in `folder`, and notes in `part` what is left out or uncertain.
+    pub(super) fn render(
+        &self,
+        folder: &Path,
+        (release, namespace): (&Release, &str),
+        part: &mut Part,
+    ) -> Result<Vec<Manifest>, String> {
+        let (tree, copy) = (self.tree, tempfile::tempdir().map_err(|error| error.to_string())?);
+        let mut copier = Copier {
+            tree,
+            unseen: &mut part.unseen,
+            open: Vec::new(),
+            may_read_capabilities: false,
+        };
+        copier.copy(folder, &copy.path().join("chart"))?;
+        if release.replaces_defaults {
+            write_file(&copy.path().join("chart/values.yaml"), "")?;
         }
-        tree.text(&tree.resolve(&tree.root, file)?)
-    });
-    // The schema may refer to URLs.
-    template(
-        copy.path(),
-        (release, namespace),
-        files.collect::<Result<_, _>>()?,
-        &["--skip-schema-validation"],
-    )
+        let workspace = Workspace {
+            folder: copy.path(),
+            origin: folder,
+            flags: &[],
+            may_read_capabilities: copier.may_read_capabilities,
+        };
+        let text = self.template(workspace, (release, namespace), part)?;
+        let manifests = text.split("\n---\n# Source: ").skip(1).filter_map(|section| {
+            let (source, objects) = section.split_once('\n')?;
+            let template =
+                source.split_once('/').and_then(|(_, path)| tree.resolve(folder, path).ok());
+            let file = tree.shown(&template.unwrap_or_else(|| folder.join(CHART)));
+            Some(Manifest::new(file, Some(format!("{objects}\n"))))
+        });
+        Ok(manifests.collect())
+    }
+
+    /// The objects of a chart that was downloaded.
+    pub(super) fn render_archive(
+        &self,
+        archive: &Path,
+        release: (&Release, &str),
+        part: &mut Part,
+    ) -> Result<String, String> {
+        let copy = tempfile::tempdir().map_err(|error| error.to_string())?;
+        std::fs::copy(archive, copy.path().join("chart")).map_err(|error| error.to_string())?;
+        // The schema may refer to URLs.
+        let flags = &["--skip-schema-validation"];
+        let workspace = Workspace {
+            folder: copy.path(),
+            origin: &self.tree.root,
+            flags,
+            may_read_capabilities: true,
+        };
+        self.template(workspace, release, part)
+    }
+
+    fn template(
+        &self,
+        workspace: Workspace<'_>,
+        (release, namespace): (&Release, &str),
+        part: &mut Part,
+    ) -> Result<String, String> {
+        let Workspace { folder, origin, flags, may_read_capabilities } = workspace;
+        let files =
+            release.files.iter().map(|file| self.tree.text(&self.tree.resolve(origin, file)?));
+        let values: Vec<String> =
+            files.chain(release.values.iter().cloned().map(Ok)).collect::<Result<_, _>>()?;
+        let mut arguments = vec![format!("--namespace={namespace}")];
+        for (number, text) in values.iter().enumerate() {
+            write_file(&folder.join(format!("values-{number}")), text)?;
+            arguments.push(format!("--values=values-{number}"));
+        }
+        arguments.extend(release.parameter_flags());
+        let run = |capabilities: &Capabilities| {
+            let mut helm = helm(folder);
+            helm.args(["template", "--skip-tests"]).args(flags).args(capabilities.flags());
+            run_quietly(helm.args(&arguments).args(["--", &release.name, "./chart"]), folder)
+        };
+        let capabilities = self.capabilities(release, &values);
+        let text = run(&capabilities)?;
+        let others = if may_read_capabilities { capabilities.alternatives() } else { Vec::new() };
+        let others: Vec<_> =
+            others.iter().filter_map(|(other, doubt)| Some((run(other).ok()?, *doubt))).collect();
+        part.uncertain.extend(release.uncertain(&folder.join("chart"), namespace, &text, &others));
+        Ok(format!("\n{text}"))
+    }
+
+    /// Those of the cluster, the files and the release.
+    fn capabilities(&self, release: &Release, values: &[String]) -> Capabilities {
+        let common = self.capabilities.get_or_init(|| {
+            let mut all = self.destination.capabilities().clone();
+            let definitions = self
+                .tree
+                .charts
+                .iter()
+                .flat_map(|chart| self.tree.below(&chart.join("crds"), &|_| true));
+            for file in
+                self.tree.files.iter().cloned().chain(definitions).filter(|path| path.is_file())
+            {
+                all.add_files(&file);
+            }
+            all
+        });
+        let mut all = release.capabilities.clone();
+        all.apis.extend(common.apis.iter().cloned());
+        all.version = all.version.or_else(|| common.version.clone());
+        all.is_complete |= common.is_complete;
+        // Values configure a monitor only for a cluster that has its kind.
+        let mut texts = values
+            .iter()
+            .cloned()
+            .chain(release.parameter_flags())
+            .map(|text| text.to_ascii_lowercase());
+        if !all.is_complete
+            && texts.any(|text| text.contains("servicemonitor") || text.contains("podmonitor"))
+        {
+            all.add_monitoring();
+        }
+        all
+    }
 }
 
 /// Helm without its plugins, which could be run for a URL or as a post-renderer.
@@ -81,23 +166,6 @@ pub(super) fn helm(temporary: &Path) -> Command {
     let mut helm = Command::new("helm");
     helm.env("HELM_PLUGINS", temporary.join("plugins"));
     helm
-}
-
-/// Renders `chart` in `folder`. `files` has the texts of the release's files.
-fn template(
-    folder: &Path,
-    (release, namespace): (&Release, &str),
-    files: Vec<String>,
-    flags: &[&str],
-) -> Result<String, String> {
-    let mut helm = helm(folder);
-    helm.args(["template", "--skip-tests", &format!("--namespace={namespace}")]).args(flags);
-    for (number, text) in files.into_iter().chain(release.values.iter().cloned()).enumerate() {
-        write_file(&folder.join(format!("values-{number}")), text)?;
-        helm.arg(format!("--values=values-{number}"));
-    }
-    helm.args(release.parameters.iter().map(|parameter| format!("--set={parameter}")));
-    Ok(format!("\n{}", run_quietly(helm.args(["--", &release.name, "./chart"]), folder)?))
 }
 
 /// The folders of the repository that a chart depends on.
@@ -142,6 +210,8 @@ struct Copier<'a> {
     unseen: &'a mut BTreeSet<String>,
     /// The folders that are being copied.
     open: Vec<PathBuf>,
+    /// Whether a file asks for the cluster's APIs or version, or is an archive.
+    may_read_capabilities: bool,
 }
 
 impl Copier<'_> {
@@ -150,7 +220,10 @@ impl Copier<'_> {
         let failed = |error| format!("cannot read {}: {error}", shown.display());
         let source = tree.resolve(&tree.root, source)?;
         if source.is_file() {
-            return write_file(target, std::fs::read(&source).map_err(failed)?);
+            let content = std::fs::read(&source).map_err(failed)?;
+            self.may_read_capabilities |=
+                str::from_utf8(&content).ok().is_none_or(|text| text.contains("Capabilities"));
+            return write_file(target, content);
         }
         if self.open.contains(&source) {
             return Err(format!("{} includes itself", shown.display()));

@@ -5,14 +5,16 @@ use std::path::{Path, PathBuf};
 
 use netenf_learn::wording::{list_some, pluralize};
 
-use super::chart::{self, Release};
+use super::chart::{self, Helm};
 use super::environment;
 use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::Part;
 use super::reader::{Family, Reader};
+use super::release::Release;
 use super::remote_chart::Fetcher;
 use super::tree::{Tree, kustomization_file};
+use super::values_from::Shared;
 use crate::error::LoadError;
 use crate::template::CHART;
 
@@ -38,8 +40,9 @@ struct Candidate {
 
 pub(super) fn discover(
     tree: &Tree<'_>,
-    (may_render, fetcher): (bool, Option<&Fetcher<'_>>),
+    (helm, fetcher): (Option<&Helm<'_>>, Option<&Fetcher<'_>>),
     namespace: &str,
+    shared: &Shared,
 ) -> Result<Found, LoadError> {
     let (mut candidates, mut used) = kustomizations(tree);
     let unused = tree.files.iter().filter(|file| !used.contains(*file));
@@ -49,7 +52,8 @@ pub(super) fn discover(
     candidates.extend(folders(tree, &loose).chain(charts(tree)));
     let reader = Reader {
         tree,
-        may_render,
+        helm,
+        shared,
         fetcher,
         namespace,
         has_choice: candidates.len() > 1 || !tree.kustomizations.is_empty(),
@@ -93,6 +97,7 @@ fn load(reader: &Reader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Famil
     // What these deploy need not be rendered by itself.
     candidates.sort_by_key(|candidate| !candidate.may_deploy);
     let (mut families, mut reached) = (Vec::new(), BTreeMap::new());
+    let mut unfollowed = BTreeSet::new();
     for Candidate { folder, mut method, variant, .. } in candidates {
         let own = if let Method::Files(files) = &mut method {
             files.retain(|file| !reached.contains_key(file));
@@ -102,6 +107,11 @@ fn load(reader: &Reader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Famil
         };
         if own.iter().all(|path| reached.contains_key(path)) {
             continue;
+        }
+        if let Method::Chart(release) = &mut method
+            && unfollowed.contains(&folder)
+        {
+            release.doubt("Argo CD installs it with a plugin or with unknown parameters");
         }
         let route: Vec<String> = tree.names(&folder).into_iter().chain(variant).collect();
         let is_aside = is_in_kustomization(tree, &folder)
@@ -115,6 +125,7 @@ fn load(reader: &Reader<'_>, mut candidates: Vec<Candidate>) -> Result<Vec<Famil
         let mut family =
             reader.load(Target { folder: Some(folder), method, ..Target::default() }, first)?;
         reached.extend(family.reached.iter().map(|path| (path.clone(), families.len())));
+        unfollowed.extend(family.parts.iter().flat_map(|part| part.unfollowed.iter().cloned()));
         // The bootstrap of a cluster deploys its own files.
         if own.iter().all(|path| family.reached.contains(path)) {
             family.parts.remove(0);

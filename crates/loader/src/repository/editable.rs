@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use super::tree::{Tree, items, kustomization_file, real_path, repository_top};
 use super::{Repository, RepositoryArgs};
@@ -100,6 +100,23 @@ impl Editable {
         kustomization_file(&self.path)
     }
 
+    /// The outermost kustomization of the folder and the chosen environment that sets `namespace`.
+    pub fn kustomization_of(&self, namespace: &str) -> Option<PathBuf> {
+        let texts = BTreeMap::new();
+        let tree = Tree::scan(&self.path, &[], &texts).ok()?;
+        let files = tree.kustomizations.iter().filter_map(|folder| kustomization_file(folder));
+        let files = files
+            .filter(|file| tree.fields(file).is_ok_and(|fields| fields["namespace"] == namespace));
+        let mut files: Vec<_> =
+            files.map(|file| tree.shown(&file)).filter(|file| self.contains(file)).collect();
+        if let Some((repository, chosen)) = self.chosen_environment() {
+            files.retain(|file| {
+                chosen.iter().any(|part| file.starts_with(&repository.parts[*part].folder))
+            });
+        }
+        files.into_iter().min_by_key(|file| file.components().count())
+    }
+
     /// The kustomizations in the folder and above it that list `file`, each with its entry.
     pub fn listings(&self, file: &Path) -> Vec<(PathBuf, String)> {
         let texts = BTreeMap::new();
@@ -137,22 +154,11 @@ impl Editable {
     }
 
     /// The environments besides the chosen one that deploy `file`, or for a new file one beside it.
-    pub fn other_environments(&self, file: &Path) -> Vec<String> {
-        let Some((repository, chosen)) = self.chosen_environment() else { return Vec::new() };
-        let is_known = repository
-            .parts
-            .iter()
-            .flat_map(|part| &part.manifests)
-            .any(|manifest| manifest.file == file);
-        let has_file = |part: &usize| {
-            let mut files = repository.parts[*part].manifests.iter().map(|manifest| &manifest.file);
-            files.any(|other| other == file || (!is_known && other.parent() == file.parent()))
-        };
-        let others = repository
-            .environments
-            .iter()
-            .filter(|(_, parts)| **parts != chosen && parts.iter().any(has_file));
-        others.map(|(name, _)| name.clone()).collect()
+    /// Every folder that was read counts, since a base does not show its overlays.
+    pub fn other_environments(&self, file: &Path) -> BTreeSet<String> {
+        let Some(chosen) = &self.args.environment else { return BTreeSet::new() };
+        let opened = self.args.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        opened.values().flat_map(|repository| repository.other_environments(chosen, file)).collect()
     }
 
     /// For a file that other environments share, the kustomization by which only the chosen one deploys it.
@@ -187,5 +193,33 @@ impl Editable {
             opened: Arc::default(),
             ..self.args.clone()
         }
+    }
+}
+
+impl Repository {
+    fn other_environments(&self, chosen: &str, file: &Path) -> Vec<String> {
+        let (Some(chosen), Some(real)) = (self.find(chosen), real_path(file)) else {
+            return Vec::new();
+        };
+        // Each folder names its files as the user wrote that folder.
+        let is_same = |other: &Path| {
+            other.file_name() == file.file_name() && real_path(other).as_ref() == Some(&real)
+        };
+        let is_beside =
+            |other: &Path| real_path(other).is_some_and(|other| other.parent() == real.parent());
+        let is_known = self
+            .parts
+            .iter()
+            .flat_map(|part| &part.manifests)
+            .any(|manifest| is_same(&manifest.file));
+        let has_file = |part: &usize| {
+            let mut files = self.parts[*part].manifests.iter().map(|manifest| &manifest.file);
+            files.any(|other| if is_known { is_same(other) } else { is_beside(other) })
+        };
+        let others = self
+            .environments
+            .iter()
+            .filter(|(_, parts)| *parts != chosen && parts.iter().any(has_file));
+        others.map(|(name, _)| name.clone()).collect()
     }
 }

@@ -4,12 +4,13 @@
 
 use std::path::{Path, PathBuf};
 
+use netenf_objects::object::from_yaml;
 use serde_json::{Value, json};
 
 use super::application_set;
-use super::chart::Release;
+use super::release::Release;
 use super::remote_chart::RemoteChart;
-use super::tree::{Tree, items, kustomization_file};
+use super::tree::{Tree, items, kustomization_file, text};
 use crate::template::CHART;
 
 /// A text without one of these has no such object.
@@ -40,8 +41,8 @@ pub(super) struct Target {
     pub(super) cluster: Option<String>,
     /// The `postBuild` of Flux.
     pub(super) post_build: Value,
-    /// Whether a part of its values is not read.
-    pub(super) lacks_values: bool,
+    /// The folder, if it is deployed with a plugin or with unknown parameters.
+    pub(super) unfollowed: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Default)]
@@ -92,24 +93,18 @@ pub(super) fn with_values(
 ) -> Result<Option<Value>, String> {
     let Method::Chart(release) = &target.method else { return Ok(None) };
     let mut values = json!({});
-    for file in release.own_files() {
+    for file in &release.files {
         merge(&mut values, tree.fields(file)?);
     }
     for text in &release.values {
         // The parser's message would quote them.
-        merge(
-            &mut values,
-            serde_saphyr::from_str(text).map_err(|_| "helm.values is not valid YAML")?,
-        );
+        merge(&mut values, from_yaml(text).map_err(|_| "helm.values is not valid YAML")?);
     }
-    let parameters = release.parameters.iter().filter_map(|parameter| parameter.split_once('='));
-    let parameters: Vec<_> =
-        parameters.map(|(name, value)| json!({"name": name, "value": value})).collect();
     Ok(Some(json!({
         "apiVersion": "argoproj.io/v1alpha1",
         "kind": "Application",
         "metadata": {"name": target.name, "namespace": namespace},
-        "spec": {"destination": {"namespace": target.namespace}, "source": {"helm": {"values": values, "parameters": parameters}}},
+        "spec": {"destination": {"namespace": target.namespace}, "source": {"helm": {"values": values, "parameters": release.parameters}}},
     })))
 }
 
@@ -152,21 +147,13 @@ fn of_kustomization(tree: &Tree<'_>, spec: &Value, file: &Path, named: Target) -
 fn of_release(tree: &Tree<'_>, spec: &Value, namespace: &str, named: Target) -> Target {
     let (chart, target) = (&spec["chart"]["spec"], text(&spec["targetNamespace"]));
     let path = chart["chart"].as_str().filter(|_| chart["sourceRef"]["kind"] != "HelmRepository");
-    let prefix = target.as_ref().map(|namespace| format!("{namespace}-")).unwrap_or_default();
-    let files = items(&chart["valuesFiles"]).iter().filter_map(Value::as_str);
+    let folder =
+        path.and_then(|path| tree.find(path)).filter(|folder| folder.join(CHART).is_file());
     Target {
-        folder: path.and_then(|path| tree.find(path)).filter(|folder| folder.join(CHART).is_file()),
-        method: Method::Chart(Release {
-            name: text(&spec["releaseName"]).unwrap_or(prefix + &named.name),
-            files: files.map(|file| tree.find(file).unwrap_or_else(|| file.into())).collect(),
-            values: Vec::from_iter(spec.get("values").map(Value::to_string)),
-            parameters: Vec::new(),
-        }),
+        method: Method::Chart(Release::of_flux(tree, folder.as_deref(), spec, &named.name)),
+        folder,
         remote_chart: RemoteChart::of_flux(spec, namespace),
         namespace: target.or(Some(namespace.to_owned())),
-        lacks_values: ["valuesFrom", "postRenderers"]
-            .iter()
-            .any(|field| !items(&spec[field]).is_empty()),
         ..named
     }
 }
@@ -192,17 +179,22 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
             ];
             let is_complete =
                 is_complete && !places.iter().any(|field| field.to_string().contains("{{"));
+            let remote_chart = RemoteChart::of_argo(source);
             let path = source["path"]
                 .as_str()
-                .filter(|_| is_complete && source["chart"].is_null() && source["plugin"].is_null());
-            let folder = path.filter(|path| !is_top(path)).and_then(|path| tree.find(path));
-            let remote_chart = RemoteChart::of_argo(source).filter(|_| is_complete);
+                .filter(|_| source["chart"].is_null() && remote_chart.is_none());
+            let found = path.and_then(|path| {
+                tree.find(path).filter(|folder| !is_top(path) || folder.join(CHART).is_file())
+            });
+            let is_followed = is_complete && source["plugin"].is_null();
+            let (folder, unfollowed) = if is_followed { (found, None) } else { (None, found) };
+            let remote_chart = remote_chart.filter(|_| is_complete);
             let method = match &folder {
                 None if remote_chart.is_some() => {
-                    Method::Chart(release(tree, &tree.root, &source["helm"], &name))
+                    Method::Chart(Release::of_argo(tree, None, &source["helm"], &name))
                 }
                 Some(folder) if folder.join(CHART).is_file() => {
-                    Method::Chart(release(tree, folder, &source["helm"], &name))
+                    Method::Chart(Release::of_argo(tree, Some(folder), &source["helm"], &name))
                 }
                 Some(folder) if kustomization_file(folder).is_some() => {
                     overlay(&source["kustomize"], &source["kustomize"]["namespace"])
@@ -212,6 +204,7 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
             Target {
                 name: name.clone(),
                 folder,
+                unfollowed,
                 remote_chart,
                 method,
                 namespace: namespace.clone(),
@@ -220,35 +213,6 @@ fn of_application(tree: &Tree<'_>, application: &Value) -> Vec<Target> {
             }
         });
     targets.collect()
-}
-
-fn release(tree: &Tree<'_>, folder: &Path, helm: &Value, application: &str) -> Release {
-    let files = items(&helm["valueFiles"]).iter().filter_map(Value::as_str).map(|file| {
-        // `/PATH` and `$SOURCE/PATH` begin at the top of a repository.
-        let from_top = file.split_once('/').filter(|_| file.starts_with(['/', '$']));
-        from_top.and_then(|(_, path)| tree.find(path)).unwrap_or_else(|| file.into())
-    });
-    let parameter = |entry: &Value| {
-        Some(format!(
-            "{}={}",
-            entry["name"].as_str()?,
-            entry["value"].as_str()?.replace(',', "\\,")
-        ))
-    };
-    Release {
-        name: text(&helm["releaseName"]).unwrap_or_else(|| {
-            application
-                .replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-', "")
-                .to_lowercase()
-        }),
-        files: files
-            .filter(|file| helm["ignoreMissingValueFiles"] != true || folder.join(file).exists())
-            .collect(),
-        values: Vec::from_iter(
-            helm.get("valuesObject").map(Value::to_string).or(text(&helm["values"])),
-        ),
-        parameters: items(&helm["parameters"]).iter().filter_map(parameter).collect(),
-    }
 }
 
 fn overlay(settings: &Value, namespace: &Value) -> Method {
@@ -262,8 +226,4 @@ fn overlay(settings: &Value, namespace: &Value) -> Method {
 /// Every repository has this path, so it does not show which one is meant.
 fn is_top(path: &str) -> bool {
     path.trim_matches(['.', '/']).is_empty()
-}
-
-fn text(value: &Value) -> Option<String> {
-    value.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
 }

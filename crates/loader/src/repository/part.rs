@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
 use netenf_objects::Object;
+use netenf_objects::index::UncertainRelease;
 use netenf_overview::Releases;
 
 /// The objects of a part, and what is unknown about it.
@@ -24,6 +25,14 @@ pub(crate) struct Part {
     pub(super) lacks_pods: bool,
     /// Its releases of Flux and Argo CD.
     pub(crate) releases: Releases,
+    /// The releases that were rendered without some of their inputs.
+    pub(crate) uncertain: Vec<UncertainRelease>,
+    /// The data of its ConfigMaps, by `NAMESPACE/NAME`.
+    pub(super) config_maps: BTreeMap<String, serde_json::Value>,
+    /// The others that its releases take values from.
+    pub(super) missing_config_maps: BTreeSet<String>,
+    /// The folders that its Applications deploy with a plugin or with unknown parameters.
+    pub(super) unfollowed: BTreeSet<PathBuf>,
     /// The Applications of its remote charts that are not rendered, with the values of their files inside.
     pub(crate) applications: Vec<serde_json::Value>,
     /// The real paths of the files with values for its remote charts.

@@ -8,12 +8,13 @@ use netenf_learn::name::short_hash;
 use netenf_overview::Releases;
 use serde_json::{Value, json};
 
-use super::chart;
+use super::chart::Helm;
 use super::gitops::{self, Method, Target};
 use super::kustomization::Build;
 use super::part::{Manifest, Part};
 use super::remote_chart::Fetcher;
 use super::tree::{Tree, documents, kustomization_file};
+use super::values_from::{self, Shared};
 use super::variables::{Settings, Variables};
 use crate::error::LoadError;
 use crate::template::{CHART, Template, needs_rendering};
@@ -23,7 +24,9 @@ const MAX_REPEATS: usize = 2;
 
 pub(super) struct Reader<'a> {
     pub(super) tree: &'a Tree<'a>,
-    pub(super) may_render: bool,
+    /// Set if charts and kustomizations may be rendered.
+    pub(super) helm: Option<&'a Helm<'a>>,
+    pub(super) shared: &'a Shared,
     /// Set if remote charts may be downloaded.
     pub(super) fetcher: Option<&'a Fetcher<'a>>,
     /// The namespace where nothing names one.
@@ -93,20 +96,17 @@ impl Reader<'_> {
             let (name, folder) = (&target.name, part.folder.display());
             part.notes.insert(format!("guessed: the Kustomization {name} deploys {folder}, since its path is not at the top"));
         }
-        if target.lacks_values {
-            part.unseen.insert(format!("the valuesFrom and postRenderers of {}", target.name));
-        }
         let build = match &target.method {
             Method::Files(files) => {
                 part.manifests = self.unchanged(files);
                 return Ok(BTreeSet::new());
             }
-            Method::Chart(_) if !self.may_render => {
-                return Err(needs_rendering(Template::Chart, &part.folder, None));
-            }
             Method::Chart(release) => {
+                let helm = self
+                    .helm
+                    .ok_or_else(|| needs_rendering(Template::Chart, &part.folder, None))?;
                 let namespace = target.namespace.as_deref().unwrap_or(self.namespace);
-                match chart::render(tree, folder, (release, namespace), &mut part.unseen) {
+                match helm.render(folder, (release, namespace), part) {
                     Ok(manifests) => part.manifests = manifests,
                     Err(problem) => part.failure = Some(problem),
                 }
@@ -125,7 +125,7 @@ impl Reader<'_> {
             ),
         };
         let manifests = match &build.failure {
-            _ if build.changes_objects && !self.may_render => {
+            _ if build.changes_objects && self.helm.is_none() => {
                 return Err(needs_rendering(Template::Kustomization, &part.folder, None));
             }
             Some(problem) => Err(problem.clone()),
@@ -205,51 +205,48 @@ impl Reader<'_> {
         let lacks_pods = !part.unseen.is_empty() || part.failure.is_some();
         let (mut manifests, mut next) = (std::mem::take(&mut part.manifests), Vec::new());
         let mut namespaces = BTreeSet::from([default.to_owned()]);
-        let mut of_charts = Vec::new();
+        let (mut of_charts, mut objects) = (Vec::new(), Vec::new());
+        let is_needed = self.has_choice || lacks_pods;
         for manifest in &mut manifests {
             let Some(text) = self.substitute(manifest, variables.as_ref()) else { continue };
-            let is_needed = self.has_choice
-                || lacks_pods
-                || gitops::GROUPS.iter().any(|group| text.contains(group));
-            for object in documents(if is_needed { &text } else { "" }) {
-                let namespace = object["metadata"]["namespace"].as_str().unwrap_or(default);
-                let targets = gitops::targets(self.tree, &object, (namespace, &manifest.file));
-                let mut missing = Vec::new();
-                for remote in targets.iter().filter(|target| target.folder.is_none()) {
-                    if let Method::Chart(release) = &remote.method {
-                        part.files_of_values.extend(release.own_files().cloned());
-                    }
-                    match self.render_remote(remote, &manifest.file, part) {
-                        Some(rendered) => of_charts.push(rendered),
-                        None => missing.push(remote),
-                    }
-                }
-                // Overlays of one base may differ only in a prefix of the names.
-                if is_first && has_pods(&object) {
-                    part.claims.insert(format!("{namespace} {}", manifest.file.display()), None);
-                }
-                if let Some(name) =
-                    object["metadata"]["name"].as_str().filter(|_| object["kind"] == "ConfigMap")
-                {
-                    // It is unknown which of two is meant.
-                    settings
-                        .entry(name.to_owned())
-                        .and_modify(|known| {
-                            if *known != object["data"] {
-                                *known = Value::Null;
-                            }
-                        })
-                        .or_insert_with(|| object["data"].clone());
-                }
-                if object["kind"] != "HelmRelease" {
-                    for remote in &missing {
-                        self.add_values(remote, namespace, part);
-                    }
-                }
-                note(part, &object, namespace, (&targets, &missing));
-                namespaces.insert(namespace.to_owned());
-                next.extend(targets.into_iter().filter(|target| target.folder.is_some()));
+            let may_have_values = self.helm.is_some() && text.contains("ConfigMap");
+            if is_needed
+                || may_have_values
+                || gitops::GROUPS.iter().any(|group| text.contains(group))
+            {
+                objects.extend(
+                    documents(&text).into_iter().map(|object| (manifest.file.clone(), object)),
+                );
             }
+        }
+        for (_, object) in objects.iter().filter(|(_, object)| object["kind"] == "ConfigMap") {
+            add_config_map(object, default, part, settings);
+        }
+        for (file, object) in &objects {
+            let namespace = object["metadata"]["namespace"].as_str().unwrap_or(default);
+            let targets = self.targets(object, (namespace, file), part);
+            let mut missing = Vec::new();
+            for remote in targets.iter().filter(|target| target.folder.is_none()) {
+                if let Method::Chart(release) = &remote.method {
+                    part.files_of_values.extend(release.files.iter().cloned());
+                }
+                match self.render_remote(remote, file, part) {
+                    Some(rendered) => of_charts.push(rendered),
+                    None => missing.push(remote),
+                }
+            }
+            // Overlays of one base may differ only in a prefix of the names.
+            if is_first && has_pods(object) {
+                part.claims.insert(format!("{namespace} {}", file.display()), None);
+            }
+            if object["kind"] != "HelmRelease" {
+                for remote in &missing {
+                    self.add_values(remote, namespace, part);
+                }
+            }
+            note(part, object, namespace, (&targets, &missing));
+            namespaces.insert(namespace.to_owned());
+            next.extend(targets.into_iter().filter(|target| target.folder.is_some()));
         }
         if lacks_pods {
             part.unrendered.extend(namespaces);
@@ -257,6 +254,30 @@ impl Reader<'_> {
         manifests.append(&mut of_charts);
         (part.manifests, part.lacks_pods) = (manifests, lacks_pods);
         next
+    }
+
+    /// What an object deploys. The charts that will be rendered get the values of their ConfigMaps.
+    fn targets(
+        &self,
+        object: &Value,
+        (namespace, file): (&str, &Path),
+        part: &mut Part,
+    ) -> Vec<Target> {
+        let mut targets = gitops::targets(self.tree, object, (namespace, file));
+        for target in &mut targets {
+            part.unfollowed.extend(target.unfollowed.clone());
+            if let Method::Chart(release) = &mut target.method
+                && (target.folder.is_some() || self.fetcher.is_some())
+            {
+                values_from::add(
+                    release,
+                    (&object["spec"]["valuesFrom"], namespace),
+                    part,
+                    self.shared,
+                );
+            }
+        }
+        targets
     }
 
     /// Keeps the values of an Application in `namespace` whose chart is not rendered.
@@ -274,26 +295,20 @@ impl Reader<'_> {
         let (fetcher, remote) = self.fetcher.zip(target.remote_chart.as_ref())?;
         let Method::Chart(release) = &target.method else { return None };
         let namespace = target.namespace.as_deref().unwrap_or(self.namespace);
-        let text = fetcher
-            .fetch(remote, file)
-            .and_then(|archive| chart::render_archive(self.tree, &archive, (release, namespace)));
-        let name = &target.name;
-        match text {
-            Ok(text) => {
-                if target.lacks_values {
-                    part.unseen.insert(format!("the valuesFrom and postRenderers of {name}"));
-                }
-                Some(Manifest {
-                    file: file.to_owned(),
-                    rendered: Some(text),
-                    namespace: Some(namespace.to_owned()),
-                })
+        let (step, text) = match fetcher.fetch(remote, file) {
+            Ok(archive) => {
+                ("rendered", self.helm?.render_archive(&archive, (release, namespace), part))
             }
-            Err(problem) => {
-                part.notes.insert(format!("not fetched: the chart of {name}: {problem}"));
-                None
-            }
+            Err(problem) => ("fetched", Err(problem)),
+        };
+        if let Err(problem) = &text {
+            part.notes.insert(format!("not {step}: the chart of {}: {problem}", target.name));
         }
+        Some(Manifest {
+            file: file.to_owned(),
+            rendered: Some(text.ok()?),
+            namespace: Some(namespace.to_owned()),
+        })
     }
 
     /// Returns the text. One that cannot be read is left to the reader of the objects.
@@ -302,6 +317,22 @@ impl Reader<'_> {
         match variables.filter(|_| text.contains("${")) {
             Some(variables) => Some(manifest.rendered.insert(variables.replace_in(&text)).clone()),
             None => Some(text),
+        }
+    }
+}
+
+/// Keeps the data of a `ConfigMap` for values and variables, unless it is encrypted.
+fn add_config_map(object: &Value, default: &str, part: &mut Part, settings: &mut Settings) {
+    let Some(name) = object["metadata"]["name"].as_str() else { return };
+    let namespace = object["metadata"]["namespace"].as_str().unwrap_or(default);
+    let data = if object["sops"].is_null() { &object["data"] } else { &Value::Null };
+    for entry in
+        [settings.entry(name.to_owned()), part.config_maps.entry(format!("{namespace}/{name}"))]
+    {
+        let known = entry.or_insert_with(|| data.clone());
+        // It is unknown which of two is meant.
+        if known != data {
+            *known = Value::Null;
         }
     }
 }

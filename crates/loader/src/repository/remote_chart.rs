@@ -65,10 +65,9 @@ impl RemoteChart {
 
     /// The chart of a source of an Application.
     pub(super) fn of_argo(source: &Value) -> Option<Self> {
-        let (name, url) = (
-            source["chart"].as_str().filter(|_| source["plugin"].is_null())?,
-            source["repoURL"].as_str()?,
-        );
+        let url = source["repoURL"].as_str().filter(|_| source["plugin"].is_null())?;
+        let is_whole_image = url.starts_with("oci://") && source["path"] == ".";
+        let name = source["chart"].as_str().or(is_whole_image.then_some(""))?;
         let url = if url.contains("://") { url.to_owned() } else { format!("oci://{url}") };
         Some(Self {
             source: Source::Url(url),

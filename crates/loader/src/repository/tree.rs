@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use glob::{MatchOptions, Pattern, PatternError};
 use netenf_input::Input;
-use netenf_objects::object::{Detail, RawEntry, read_documents, take_items};
+use netenf_objects::object::{Detail, RawEntry, from_yaml, read_documents, take_items};
 use serde_json::Value;
 
 use crate::error::LoadError;
@@ -271,7 +271,7 @@ impl<'a> Tree<'a> {
     /// The fields of a file with one document. The error quotes none of them, since they may be secret.
     pub(super) fn fields(&self, file: &Path) -> Result<Value, String> {
         let file = self.resolve(&self.root, file)?;
-        let problem = match serde_saphyr::from_str(&self.text(&file)?) {
+        let problem = match from_yaml(&self.text(&file)?) {
             Ok(fields @ (Value::Object(_) | Value::Null)) => return Ok(fields),
             Ok(_) => String::new(),
             Err(error) => error
@@ -360,4 +360,9 @@ pub(super) fn documents(text: &str) -> Vec<Value> {
 /// The items of a list; none for another value.
 pub(super) fn items(list: &Value) -> &[Value] {
     list.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// The text of a value, unless it is empty.
+pub(super) fn text(value: &Value) -> Option<String> {
+    value.as_str().filter(|text| !text.is_empty()).map(str::to_owned)
 }

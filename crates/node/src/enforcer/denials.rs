@@ -8,7 +8,7 @@ use netenf_policy::Direction;
 use super::fail_open::FailOpenFilter;
 use super::header::Header;
 use super::lock;
-use crate::edge::{Denier, Merge, NodeEdge, Outcome, Totals};
+use crate::edge::{Denier, Merge, NodeEdge, Outcome, Totals, Verdict};
 use crate::generations::Generations;
 use crate::window::EdgeTable;
 
@@ -64,7 +64,7 @@ impl Denials {
             client_port: None,
             zone: 0,
             is_masqueraded: false,
-            denied: Some(direction),
+            verdict: Verdict::Denied(direction),
         };
         let totals = Totals::one(Outcome::Unanswered, SystemTime::now().into());
         state.table.add(edge, Totals { denied_by: denier().map(Arc::new), ..totals }, Merge::Sum);

@@ -12,19 +12,16 @@ use netenf_policy::Protocol;
 
 use super::header::number_of;
 use super::mark::{GENERATION, MASK, MarkMask, QUEUED, RECORD, Record, State};
-use super::nftables::Target::{Accept, Goto};
-use super::nftables::{Family, Field, Hook, Rule, Set, Writer};
 use super::queue_plan::QueuePlan;
 use super::view::{LINK_LOCAL, View};
 use super::{Config, FailureMode, MAX_TUPLES};
 use crate::conntrack::entry::ICMPV6;
 use crate::dns;
-
-// The bits of `ct state`.
-const INVALID: u32 = 1;
-const ESTABLISHED: u32 = 2;
-const RELATED: u32 = 4;
-const NEW: u32 = 8;
+use crate::nftables::Target::{Accept, Goto};
+use crate::nftables::{
+    Chain, ESTABLISHED, Family, Field, Hook, INVALID, IPV4_TYPE, IPV6_TYPE, MARK_TYPE, NEW,
+    PORT_TYPE, PROTOCOL_TYPE, RELATED, Rule, Set, Writer, concatenated_type,
+};
 
 /// The packets a second of one tuple, and of one source, beyond which they are a flood. Most allowed
 /// tuples are queued only once.
@@ -39,13 +36,6 @@ const BYPASS: u16 = 1;
 
 /// The flag by which the core of a packet chooses its queue.
 const FANOUT: u16 = 2;
-
-// The types of keys, as `nft` numbers them.
-const IPV4_TYPE: u32 = 7;
-const IPV6_TYPE: u32 = 8;
-const PROTOCOL_TYPE: u32 = 12;
-const PORT_TYPE: u32 = 13;
-const MARK_TYPE: u32 = 19;
 
 /// Holds the generation, so that the next process continues with another one, and its owner.
 pub(super) const GENERATION_SET: Set =
@@ -67,13 +57,6 @@ pub(super) struct Sets {
     pub(super) tuples: Set,
     pub(super) tuple_rates: Set,
     pub(super) source_rates: Set,
-}
-
-/// A chain with its rules.
-pub(super) struct Chain {
-    pub(super) name: &'static str,
-    pub(super) hook: Option<Hook>,
-    pub(super) rules: Vec<Rule>,
 }
 
 /// All chains, which are the same for every view: removing a hook would drop the packets in all
@@ -155,7 +138,7 @@ impl Sets {
         let parts = [key_type, key_type, PROTOCOL_TYPE, PORT_TYPE];
         let tuples = Set {
             name: tuples,
-            key_type: parts.into_iter().fold(0, |joined, part| joined << 6 | part),
+            key_type: concatenated_type(&parts),
             key_length: 2 * key_length + 8,
             // Tuples arrive during a change, and revoking one adds it for a moment.
             writer: Writer::Rules(u32::try_from(3 * MAX_TUPLES).unwrap_or(u32::MAX)),
@@ -202,7 +185,7 @@ fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<
         for range in &view.diverted.ranges {
             let family = Family::of(range.addr());
             let in_range = Rule::of(family).in_range(end(family), *range);
-            let is_unknown = in_range.not_in_set(end(family), Sets::of(family).unselected.name);
+            let is_unknown = in_range.not_in_set(&[end(family)], Sets::of(family).unselected.name);
             rules.push(is_unknown.then(Goto("selected")));
         }
     }

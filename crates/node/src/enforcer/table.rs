@@ -9,12 +9,14 @@ use netenf_policy::{Packet, Transport};
 
 use super::header::number_of;
 use super::mark::Generation;
-use super::nftables::{Batch, Family, Field, Rule, Set, count_rules, read_set};
 use super::queue_plan::QueuePlan;
-use super::ruleset::{self, Chain, GENERATION_SET, QueueStatement, Sets};
+use super::ruleset::{self, GENERATION_SET, QueueStatement, Sets};
 use super::view::{Diverted, View};
 use super::{Config, Error};
 use crate::netlink::array;
+use crate::nftables::{
+    Batch, Chain, Family, Field, Rule, Set, count_rules, delete_table, read_set,
+};
 
 const NAME: &str = "netenf";
 
@@ -50,9 +52,7 @@ pub(super) fn read_stamp() -> Option<Stamp> {
 }
 
 pub(super) fn remove() -> Result<(), Error> {
-    let mut batch = Batch::new(NAME);
-    batch.delete_table();
-    batch.commit().map_err(|error| match error.kind() {
+    delete_table(NAME).map_err(|error| match error.kind() {
         io::ErrorKind::PermissionDenied => Error::Privilege,
         _ => Error::Table(error),
     })

@@ -10,7 +10,7 @@ use netenf_learn::classify::FIRST_CLIENT_PORT;
 
 use super::MAX_SOCKETS;
 use crate::conntrack::entry::{AddressPort, TCP, UDP};
-use crate::edge::NodeEdge;
+use crate::edge::{NodeEdge, Verdict};
 
 /// The sockets of one protocol in a network namespace.
 #[derive(Default)]
@@ -18,7 +18,7 @@ struct Sockets {
     /// The address, unless it is any, and the port.
     listening: HashSet<(Option<IpAddr>, u16)>,
     /// The local and the remote end.
-    established: Vec<[AddressPort; 2]>,
+    connected: Vec<([AddressPort; 2], Verdict)>,
 }
 
 /// The connections in a folder `/proc/PID/net`, each with its client's port.
@@ -32,7 +32,12 @@ pub(super) fn connections(folder: &Path) -> io::Result<Vec<(NodeEdge, u16)>> {
             result => result?,
         }
         sockets.read(&folder.join(ipv4))?;
-        all.extend(sockets.established.iter().map(|ends| sockets.connection(*ends, protocol)));
+        all.extend(
+            sockets
+                .connected
+                .iter()
+                .filter_map(|(ends, verdict)| sockets.connection(*ends, protocol, *verdict)),
+        );
     }
     Ok(all)
 }
@@ -49,20 +54,28 @@ impl Sockets {
     fn read(&mut self, path: &Path) -> io::Result<()> {
         for line in BufReader::new(File::open(path)?).lines().skip(1) {
             self.add(&line?).ok_or_else(|| io::Error::other("the kernel's format is not known"))?;
-            if self.established.len() + self.listening.len() > MAX_SOCKETS {
+            if self.connected.len() + self.listening.len() > MAX_SOCKETS {
                 return Err(too_many());
             }
         }
         Ok(())
     }
 
-    /// Adds a line that begins `NUMBER: LOCAL REMOTE STATE`.
+    /// Adds a line that begins `NUMBER: LOCAL REMOTE STATE QUEUES TIMER RETRANSMISSIONS`.
     fn add(&mut self, line: &str) -> Option<()> {
         let mut fields = line.split_ascii_whitespace().skip(1);
         let (local, remote) = (parse_end(fields.next()?)?, parse_end(fields.next()?)?);
         match fields.next()? {
             _ if local.0.is_loopback() || remote.0.is_loopback() => {}
-            "01" => self.established.push([local, remote]),
+            "01" => self.connected.push(([local, remote], Verdict::Passed)),
+            // A SYN that was sent again has had no answer for a second.
+            "02" if fields.nth(2).is_some_and(|count| count != "00000000") => {
+                self.connected.push(([local, remote], Verdict::Stopped));
+            }
+            // The states of closing that end within a minute or so. They must leave room for the open connections.
+            "04" | "05" | "06" | "09" | "0B" if self.connected.len() < MAX_SOCKETS / 4 => {
+                self.connected.push(([local, remote], Verdict::Closed));
+            }
             // TCP listens, or UDP is not connected.
             "0A" | "07" if remote.1 == 0 => {
                 self.listening
@@ -73,7 +86,13 @@ impl Sockets {
         Some(())
     }
 
-    fn connection(&self, [local, remote]: [AddressPort; 2], protocol: u8) -> (NodeEdge, u16) {
+    /// `None` for a socket that is not open, unless it is certainly that of a client.
+    fn connection(
+        &self,
+        [local, remote]: [AddressPort; 2],
+        protocol: u8,
+        verdict: Verdict,
+    ) -> Option<(NodeEdge, u16)> {
         let is_server = [None, Some(local.0)]
             .iter()
             .any(|address| self.listening.contains(&(*address, local.1)));
@@ -81,6 +100,9 @@ impl Sockets {
         // A server that shuts down closes its listening socket first.
         let may_be_reversed =
             !is_server && client.1 < FIRST_CLIENT_PORT && server.1 >= FIRST_CLIENT_PORT;
+        if verdict != Verdict::Passed && (is_server || may_be_reversed) {
+            return None;
+        }
         let client_port = may_be_reversed.then_some(client.1);
         let edge = NodeEdge {
             client: client.0,
@@ -90,9 +112,9 @@ impl Sockets {
             client_port,
             zone: 0,
             is_masqueraded: false,
-            denied: None,
+            verdict,
         };
-        (edge, client.1)
+        Some((edge, client.1))
     }
 }
 

@@ -61,14 +61,39 @@ fn describe(window: &Window) -> String {
 #[case::listener_elsewhere(&[POOL, "tcp 10.0.0.9:40000 0.0.0.0:0 0A", "udp 0.0.0.0:40000 0.0.0.0:0 07"], "10.0.0.2 > 10.0.0.3:5432 1/1")]
 #[case::closed_listener(&["tcp 10.0.0.3:80 10.0.0.2:40000 01"], "10.0.0.3 ? 10.0.0.2:40000 1/1")]
 #[case::udp(&["udp 10.0.0.2:40000 10.0.0.3:8125 01"], "10.0.0.2 > 10.0.0.3:8125 0/1")]
-#[case::attempt(&["tcp 10.0.0.2:40000 10.0.0.3:80 02"], "")]
-#[case::closed(&["tcp 10.0.0.2:40000 10.0.0.3:80 06"], "")]
 #[case::sidecar(&["tcp 127.0.0.6:40000 10.0.0.3:80 01"], "")]
 fn listening_ports_give_the_direction(#[case] sockets: &[&str], #[case] expected: &str) {
     let proc = proc("9");
     write(&proc, 20, sockets);
     let window = second_pass(&proc, 10);
     assert_eq!((&*describe(&window), &*window.problem), (expected, ""));
+}
+
+#[rstest]
+#[case::first_syn("10.0.0.2:40000 192.0.2.9:80 02 0:0 1:0 00000000", None)]
+#[case::repeated_syn("10.0.0.2:40000 192.0.2.9:80 02 0:0 1:0 00000002", Some(Verdict::Stopped))]
+#[case::time_wait("10.0.0.2:40000 192.0.2.9:80 06", Some(Verdict::Closed))]
+#[case::close_wait("10.0.0.2:40000 192.0.2.9:80 08", None)]
+#[case::of_a_server("10.0.0.2:50051 192.0.2.9:40000 06", None)]
+#[case::of_a_former_server("10.0.0.2:80 192.0.2.9:40000 06", None)]
+fn short_and_blocked_calls_count_in_one_list(
+    #[case] socket: &str,
+    #[case] expected: Option<Verdict>,
+) {
+    let proc = proc("9");
+    write(&proc, 20, &["tcp 0.0.0.0:50051 0.0.0.0:0 0A", &format!("tcp {socket}")]);
+    let window = SocketLister::new(proc.path().into(), 10).list(Timestamp(0));
+    assert_eq!(window.edges.first().map(|(edge, _)| edge.verdict), expected);
+}
+
+#[test]
+fn short_calls_displace_no_open_connection() {
+    let proc = proc("9");
+    write(&proc, 20, &["tcp 10.0.0.2:40001 10.0.0.1:80 06", POOL]);
+    let mut lister = SocketLister::new(proc.path().into(), 1);
+    lister.list(Timestamp(0));
+    let window = lister.list(Timestamp(1));
+    assert_eq!((&*describe(&window), &*window.problem), ("10.0.0.2 > 10.0.0.3:5432 1/1", ""));
 }
 
 #[test]

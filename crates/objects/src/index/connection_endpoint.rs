@@ -29,9 +29,8 @@ impl Index {
     }
 
     /// The endpoints of a workload: its pods, or their nodes on the host's network. If no pod runs,
-    /// a pod of its template stands for them, or every node. A finished pod is not an endpoint, and
-    /// a Job whose known pods have all finished has none. Returns `None` if there is no such
-    /// workload.
+    /// a pod of its template stands for them, or every node. A finished pod is not an endpoint.
+    /// Returns `None` if there is no such workload.
     pub fn endpoints_of(&self, workload: &Workload) -> Option<Vec<Endpoint>> {
         let own = (workload.namespace.clone(), workload.name.clone());
         if *workload.kind == *"Pod"
@@ -47,8 +46,8 @@ impl Index {
         let running = pods.filter(|(_, pod)| pod.end.is_none());
         let endpoints: Vec<Endpoint> =
             running.map(|(key, pod)| self.pod_endpoint(key, pod)).collect();
-        let has_finished = *workload.kind == *"Job" && !keys.is_empty();
-        Some(if endpoints.is_empty() && !has_finished {
+
+        Some(if endpoints.is_empty() {
             self.expected_endpoints(workload, entry)
         } else {
             endpoints
@@ -260,7 +259,14 @@ impl Index {
                 Some(pod.account.clone())
             }
             None => {
-                let workload = self.workload_by_labels(&pod.namespace, &pod.labels)?;
+                let job = || {
+                    Some(Workload::new(
+                        pod.namespace.clone(),
+                        "Job",
+                        pod.labels.value(JOB_NAME_LABELS[0])?,
+                    ))
+                };
+                let workload = self.workload_by_labels(&pod.namespace, &pod.labels).or_else(job)?;
                 self.workloads.get(&workload)?.account.clone()
             }
         }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
-use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL, MANAGED_LABEL};
+use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL, MANAGED_LABEL, default_deny_of};
 use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -50,6 +50,7 @@ impl Index {
                 // Their translation names the proxies that enforce them.
                 Layer::Mesh => policy,
             }))
+            .chain(self.undecided_policies())
             .collect()
     }
 
@@ -66,7 +67,7 @@ impl Index {
         let (names_before, names) = (native_names(before.clone()), native_names(ours.clone()));
         if names_before
             .symmetric_difference(&names)
-            .any(|key| self.companions(*key).next().is_some())
+            .any(|key| self.companions(*key).next().is_some() || default_deny_of(key.1).is_some())
         {
             return None;
         }
@@ -125,7 +126,8 @@ impl Index {
 
 /// Whether `policy` was written for one of ours that has one of these names.
 fn is_replaced(policy: &IndexedPolicy, names: &BTreeSet<(&str, &str)>) -> bool {
-    policy.is_written_by_us && names.contains(&policy.model.object.key())
+    let (namespace, name) = policy.model.object.key();
+    policy.is_written_by_us && names.contains(&(namespace, default_deny_of(name).unwrap_or(name)))
 }
 
 /// Namespace and name of those policies that are enforced as NetworkPolicies.
@@ -154,10 +156,10 @@ pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
     let is_controlled = controller(metadata).is_some_and(|owner| {
         owner.api_version.split('/').next() == Some(GROUP)
             && owner.kind == "WorkloadNetworkPolicy"
-            && matches!(
-                metadata.name.as_ref().and_then(|name| name.strip_prefix(&owner.name)),
-                Some("" | COMPANION_SUFFIX)
-            )
+            && metadata.name.as_ref().is_some_and(|name| {
+                matches!(name.strip_prefix(&owner.name), Some("" | COMPANION_SUFFIX))
+                    || default_deny_of(name) == Some(&owner.name)
+            })
     });
     let labels = metadata.labels.as_ref();
     is_controlled

@@ -1,5 +1,6 @@
 //! The properties of pods that only the policies of network plugins and meshes match.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{PodSpec, ServicePort};
@@ -13,9 +14,25 @@ use netenf_policy::{
     TransportSet, Truth, Waypoint,
 };
 
+use super::connection_endpoint::named;
 use super::{Index, ProxyAnnotations, Service, ServiceResolution, Target, WorkloadEntry};
 
 const USE_WAYPOINT: &str = "istio.io/use-waypoint";
+
+/// A port of a Service, and the port of the pods behind it.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ServedPort {
+    /// The name of the Service.
+    pub service: String,
+    /// The protocol.
+    pub protocol: Protocol,
+    /// The port of the Service.
+    pub port: u16,
+    /// The port of the pods.
+    pub target: u16,
+    /// Whether the Service has no address of its own.
+    pub is_headless: bool,
+}
 
 impl Index {
     /// The pod with its [`PodTraits`], if any policy can depend on them. Its `account` is looked up
@@ -92,6 +109,32 @@ impl Index {
         let leading =
             self.service_ports(pod, transport.0).filter(|(.., target)| *target == transport.1);
         leading.map(|(name, port, _)| (name, port)).collect()
+    }
+
+    /// The ports of Services that lead to the pods of a workload, or to those of its template.
+    pub fn served_ports(&self, workload: &Workload) -> BTreeSet<ServedPort> {
+        let template = self.workloads.get(workload).map(|entry| PodEndpoint {
+            labels: entry.labels.clone(),
+            ports: named(&entry.ports),
+            ..self.pod_in(&workload.namespace)
+        });
+        let mut found = BTreeSet::new();
+        for pod in self.first_pod(workload).iter().chain(&template) {
+            for name in self.services_of(&pod.namespace, &pod.labels) {
+                let service = &self.services[&(pod.namespace.clone(), name.into())];
+                let is_headless = service.resolution == ServiceResolution::Endpoints;
+                found.extend(service.ports.iter().filter_map(|port| {
+                    Some(ServedPort {
+                        service: name.to_owned(),
+                        protocol: port.protocol,
+                        port: port.port,
+                        target: target_port(&port.target, pod)?,
+                        is_headless,
+                    })
+                }));
+            }
+        }
+        found
     }
 
     /// The name, the port and the pod's port, for each port of the pod's Services with an address.

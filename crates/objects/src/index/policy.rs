@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use netenf_api::metadata::APPLICATION_LABEL;
+use netenf_api::metadata::{APPLICATION_LABEL, default_deny_of};
 use netenf_policy::{Policy, PolicyObject};
 
 use super::extended_rules::add_annotated_rules;
@@ -68,6 +68,7 @@ impl Index {
             without_annotation,
             is_written_by_us,
             is_promoted: !is_for_application
+                && default_deny_of(&name).is_none()
                 && super::native_policy::is_marked_as_ours(&policy.metadata),
             diagnostics,
         });

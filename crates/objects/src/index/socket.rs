@@ -7,7 +7,7 @@ use netenf_learn::cluster_lookup::AddressOwner;
 use netenf_learn::mesh::{AMBIENT_TUNNEL_PORT, Tunnel, linkerd_namespace};
 use netenf_learn::{
     ClusterLookup as _, Entities, Event, FlowEndpoint, Observation, PodName, Provider,
-    ReportedIdentity, Transport, is_node_or_router,
+    ReportedIdentity, Transport, Verdict, is_node_or_router,
 };
 use netenf_policy::{MeshMode, PodEndpoint};
 
@@ -31,6 +31,19 @@ impl Index {
         let port = socket.destination_port?;
         if !is_on_node || server.as_ref().is_some_and(|pod| is_tunnel(pod, port)) {
             return None;
+        }
+        // A socket that is not open only adds the address of a server that is no pod.
+        if socket.verdict != Verdict::Forwarded {
+            let address = socket.destination.address?;
+            let is_in_cluster =
+                self.is_cluster_address(address) || self.node_of_pod_range(address).is_some();
+            if server.is_some() || is_in_cluster || trust_domain.is_some() {
+                return None;
+            }
+            if socket.verdict == Verdict::Dropped {
+                return Some(socket);
+            }
+            socket.verdict = Verdict::Forwarded;
         }
         if socket.event == Event::Connection {
             (socket.event, socket.reply) = (Event::Opened, Some(false));

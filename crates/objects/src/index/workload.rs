@@ -22,7 +22,7 @@ use crate::object::{Kind, Object};
 use crate::translation;
 
 impl Index {
-    /// Adds a workload that an operator will create, with pods like `pod`.
+    /// Adds a workload that has no object now, with pods like `pod`.
     pub fn expect_workload(&mut self, workload: Workload, pod: &PodEndpoint) {
         self.workloads.entry(workload).or_insert_with(|| WorkloadEntry {
             uid: None,

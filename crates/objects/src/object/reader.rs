@@ -14,11 +14,13 @@ use crate::diagnostic::Diagnostic;
 mod anchors;
 mod block;
 mod json;
+mod options;
 mod unexpected;
 mod value;
 mod yaml;
 
 pub use block::from_block_yaml;
+pub use options::{from_yaml, yaml_options};
 
 use anchors::Anchors;
 use json::JsonParts;

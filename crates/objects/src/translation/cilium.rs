@@ -120,6 +120,8 @@ pub(super) fn adapt(policy: &Policy, settings: &Settings) -> Option<Policy> {
         adapted.tier = ISOLATING;
     }
     if let Some(subject) = selector::of_pod_set(&policy.subject, settings) {
+        let subject =
+            Condition::all([subject].into_iter().chain(policy.condition.as_deref().cloned()));
         let Policy { subject, condition, .. } =
             condition::policy(policy.object.clone(), LAST, subject);
         (adapted.subject, adapted.condition) = (subject, condition);

@@ -77,6 +77,9 @@ pub fn compare_versions<'a>(
         let reason = "its changed fields are not evaluated".to_owned();
         changes.not_judged.push(NotJudged { object: object.into(), reason });
     }
+    let new_names = changes.renamed.iter().map(|[_, new]| new.clone());
+    changes.no_effect_found =
+        new_names.filter(|new| inputs[1].reports(new.namespace.as_deref())).collect();
     all.retain(|object, _| is_reported(object) && !with_other_name.contains(&object.into()));
     if all.is_empty() {
         return changes;
@@ -99,12 +102,26 @@ pub fn compare_versions<'a>(
                 .zip(versions)
                 .all(|(input, own)| !own.is_empty() || !input.sources.contains_key(object));
         }
-        if is_comparable {
+        if let Some(doubt) = doubt_of_release(clusters, object) {
+            comparison.doubts.insert(doubt);
+        } else if is_comparable {
             comparison.run();
         }
         comparison.report(object, &mut changes);
     }
     changes
+}
+
+/// Why the object may differ from what a chart installs.
+fn doubt_of_release(clusters: &[Cluster<'_>; 2], object: &PolicyObject) -> Option<String> {
+    let all = || clusters.iter().flat_map(|cluster| cluster.index.uncertain_releases());
+    let release = all().find(|release| {
+        // Its policies are not listed for a version in which it is certain.
+        let is_in_one = || all().filter(|other| other.object == release.object).count() == 1;
+        release.policies.contains(object)
+            || (release.object.namespace == object.namespace && is_in_one())
+    })?;
+    Some(format!("it depends on {}, and {}", release.object, release.reason))
 }
 
 /// The old and the new name of each object of which only the name changes.
@@ -194,7 +211,10 @@ impl<'a> Comparison<'a> {
     fn selecting(&self, pod: &Endpoint, layer: Layer, direction: Direction) -> Versions<'a> {
         self.clusters.each_ref().map(|cluster| {
             let policies = cluster.reach.in_force(direction, &cluster.reach.prepare(pod.clone()));
-            policies.map(|policy| &**policy).filter(|policy| policy.tier.layer == layer).collect()
+            policies
+                .map(|policy| &**policy)
+                .filter(|policy| policy.tier.layer == layer && !policy.object.is_release())
+                .collect()
         })
     }
 
@@ -226,18 +246,30 @@ impl<'a> Comparison<'a> {
                 let tried: Vec<_> =
                     rule.peers.iter().map(|peer| peers.try_peer(rule, peer, effect)).collect();
                 // It may have moved from another policy.
-                let mut others =
-                    sides[1 - side].iter().filter_map(|policy| policy.rules(direction)).flatten();
-                let is_new = !others.any(|other| {
-                    (other.action, &other.peers, &other.ports)
-                        == (rule.action, &rule.peers, &rule.ports)
-                });
-                if is_new
-                    && rule.action == Action::Accept
+                let is_kept = |peer: &Peer| {
+                    let mut others = sides[1 - side]
+                        .iter()
+                        .filter_map(|policy| policy.rules(direction))
+                        .flatten();
+                    others.any(|other| {
+                        (other.action, &other.ports) == (rule.action, &rule.ports)
+                            && other.peers.contains(peer)
+                    })
+                };
+                let untried = rule
+                    .peers
+                    .iter()
+                    .zip(&tried)
+                    .filter(|(peer, result)| !result.is_matched && !is_kept(peer));
+                let untried: Vec<_> =
+                    untried.map(|(peer, _)| (cluster.input.describe)(peer)).collect();
+                let is_listed = tried.iter().any(|result| !result.ports.is_empty());
+                if rule.action == Action::Accept
                     && !rule.is_for_requests()
-                    && !tried.iter().any(|result| result.is_matched)
+                    && !is_listed
+                    && !untried.is_empty()
                 {
-                    let peers = list_some(rule.peers.iter().map(cluster.input.describe), 2);
+                    let peers = list_some(untried, 2);
                     self.doubts.insert(format!(
                         "its changed {} rule for {peers} is not compared",
                         direction.name()
@@ -270,6 +302,9 @@ impl<'a> Comparison<'a> {
 
     fn report(self, object: &PolicyObject, changes: &mut Changes) {
         let cluster = &self.clusters[1];
+        if self.found.is_empty() && self.doubts.is_empty() {
+            changes.no_effect_found.push(object.into());
+        }
         for ((effect, direction, peer, ports), Affected { members, selectors }) in self.found {
             let subjects = if selectors.is_empty() {
                 cluster.names(&Vec::from_iter(members))

@@ -13,10 +13,13 @@ use netenf_policy::{
     PolicyObject, Protocol, Rule, Transport, TransportSet, WrittenAs,
 };
 use netenf_proposals::connection::ConnectionKey;
+use netenf_proposals::default_deny::has_default_deny;
+
 use netenf_proposals::text::{Place, Subcommand};
 use netenf_workflow::{Connection, allow_between};
 
 use super::Audit;
+use crate::Input;
 use crate::cluster::{Cluster, Compiled};
 use crate::command::command;
 use crate::graph::connection::describe;
@@ -181,9 +184,19 @@ fn check_link(
     let mut fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
     if object.written_as() == WrittenAs::Netenf && link.members.iter().all(Option::is_some) {
         // Nobody keeps such a policy in a file.
-        let command = allow_between(&client, &server, &connection.ports)
-            .with(&cluster.input.store_flags)
-            .line(&Place::default());
+        let Input { context, object_files, completeness, .. } = cluster.input;
+        let is_release =
+            object_files.iter().any(|(flag, _)| *flag == "-f") && !completeness.is_of_files();
+        let namespace = context.namespace.or(edge.source.peer.namespace.as_deref());
+        let command = match namespace
+            .filter(|name| is_release && has_default_deny(context.resources, name))
+        {
+            Some(name) => Subcommand::Promote
+                .with([&format!("namespace/{name}"), "--protect"])
+                .with(cluster.input.object_flags(None)),
+            None => allow_between(&client, &server, &connection.ports),
+        };
+        let command = command.with(&cluster.input.store_flags).line(&Place::default());
         fix = format!("{fix}, with {command}");
     }
     let finding = audit.add(
@@ -342,7 +355,7 @@ fn name(cluster: &Cluster<'_>, end: &End, member: Option<usize>) -> String {
 
 const fn severity(certainty: Certainty) -> Severity {
     match certainty {
-        Certainty::Possible => Severity::Low,
+        Certainty::Guessed | Certainty::Possible => Severity::Low,
         Certainty::Likely => Severity::Medium,
         Certainty::Certain => Severity::High,
     }

@@ -16,6 +16,9 @@ use crate::report::{Check, Severity};
 
 pub(super) const NOT_ENFORCED: (Check, Severity) = (Check::NotEnforced, Severity::High);
 
+const TURN_ON: &str =
+    "turn on policies in the network plugin, or let netenf's node agents enforce them";
+
 pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, input) = (audit.cluster, audit.cluster.input);
     for (Subject { object, field, effect }, why) in
@@ -35,6 +38,10 @@ pub(super) fn check(audit: &mut Audit<'_>) {
             object,
             (format!("{} {why}", field.as_deref().unwrap_or("it")), fix.to_owned()),
         );
+    }
+    if let Some(proof) = input.unenforced {
+        let source = PolicyObject::cluster_wide("FlowSource", netenf_api::flow_source::NAME);
+        audit.add(NOT_ENFORCED, &source, (proof.to_owned(), TURN_ON.to_owned()));
     }
     for policy in audit.policies().filter(|policy| !policy.is_staged) {
         check_policy(audit, policy);
@@ -120,10 +127,7 @@ fn check_policy(audit: &mut Audit<'_>, policy: &Policy) {
             "it selects pods without an owner, which the network plugin may leave out".to_owned(),
             "run them in a Deployment",
         ),
-        (Layer::Network, Some(why)) => (
-            format!("nothing enforces it: {why}"),
-            "turn on policies in the network plugin, or let netenf's node agents enforce them",
-        ),
+        (Layer::Network, Some(why)) => (format!("nothing enforces it: {why}"), TURN_ON),
         (Layer::Network, None)
             if selected.is_empty()
                 && !labelled.is_empty()

@@ -72,8 +72,13 @@ pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
             .subject
             .only_namespace()
             .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
+    // A hook has pods only during a release.
+    let is_for_hook = policy.object.written_as() == netenf_policy::WrittenAs::Netenf
+        && ["job-", "pod-"].iter().any(|kind| policy.object.name.starts_with(kind));
     if is_for_later
+        || is_for_hook
         || cluster.index.is_application_policy(&policy.object)
+        || netenf_api::metadata::default_deny_of(&policy.object.name).is_some()
         || policy.subject == PodSet::default()
         || !cluster.with_labels(&policy.subject).is_empty()
     {

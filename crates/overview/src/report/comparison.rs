@@ -29,6 +29,8 @@ pub struct Changes {
     pub newly_allowed: Vec<Change>,
     /// The changed policies whose effect is not known.
     pub not_judged: Vec<NotJudged>,
+    /// The other changed policies: all that was compared is allowed as before.
+    pub no_effect_found: Vec<ObjectName>,
     /// The old and the new name of each policy that is only renamed.
     #[serde(skip)]
     pub(crate) renamed: Vec<[ObjectName; 2]>,
@@ -61,6 +63,15 @@ pub struct NotJudged {
 }
 
 impl Changes {
+    /// The policies in all lists.
+    pub fn objects(&self) -> impl Iterator<Item = &ObjectName> {
+        let changes = self.no_longer_allowed.iter().chain(&self.newly_allowed);
+        changes
+            .filter_map(|change| change.object.as_ref())
+            .chain(self.not_judged.iter().map(|entry| &entry.object))
+            .chain(&self.no_effect_found)
+    }
+
     /// The lists that are not empty, each with its title and a line for each entry.
     pub fn sections(&self) -> Vec<(&'static str, Vec<String>)> {
         let lines = |changes: &[Change]| changes.iter().map(ToString::to_string).collect();
@@ -70,6 +81,10 @@ impl Changes {
             ("no longer allowed", lines(&self.no_longer_allowed)),
             ("newly allowed", lines(&self.newly_allowed)),
             ("not judged", not_judged.collect()),
+            (
+                "changed with no effect found",
+                self.no_effect_found.iter().map(ToString::to_string).collect(),
+            ),
         ];
         all.retain(|(_, lines)| !lines.is_empty());
         all
@@ -153,8 +168,9 @@ impl Overview {
                 [("ingress", old.ingress, now.ingress), ("egress", old.egress, now.egress)]
             {
                 if new.protected < old.protected && new.open > old.open {
+                    let state = if new.unknown.is_some() { "open or unknown" } else { "open" };
                     self.notes.push(format!(
-                        "less protection: in {}, the workloads with open {side} go from {} to {}",
+                        "less protection: in {}, the workloads with {state} {side} go from {} to {}",
                         now.name, old.open, new.open
                     ));
                 }

@@ -12,6 +12,7 @@ impl Overview {
         let has_base = all.iter().any(|(_, overview)| overview.base.is_some());
         let (mut lost, mut gained, mut not_judged) =
             (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+        let mut without_effect = BTreeSet::new();
         for (name, overview) in all {
             if let Some(releases) = overview.releases {
                 *joined.releases.get_or_insert_default() += releases;
@@ -31,6 +32,7 @@ impl Overview {
                 add_changes(&mut lost, &name, base.changes.no_longer_allowed);
                 add_changes(&mut gained, &name, base.changes.newly_allowed);
                 not_judged.extend(base.changes.not_judged);
+                without_effect.extend(base.changes.no_effect_found);
             }
         }
         for texts in [&mut joined.unread, &mut joined.notes] {
@@ -47,12 +49,16 @@ impl Overview {
                 .map(|(change, environments)| Change { environments, ..change })
                 .collect()
         });
-        let changes = Changes {
+        let mut changes = Changes {
             no_longer_allowed,
             newly_allowed,
             not_judged: Vec::from_iter(not_judged),
-            renamed: Vec::new(),
+            ..Changes::default()
         };
+        for object in changes.objects() {
+            without_effect.remove(object);
+        }
+        changes.no_effect_found = Vec::from_iter(without_effect);
         joined.base =
             has_base.then_some(Base { fixed: fixed.all, unchanged: unchanged.all, changes });
         joined

@@ -103,6 +103,7 @@ pub(crate) fn with_input<T>(
         recording_flags: Vec::new(),
         object_files: Vec::new(),
         other_flags: Vec::new(),
+        unenforced: None,
         describe: |peer| format!("{peer:?}"),
     })
 }

@@ -40,9 +40,12 @@ pub(super) fn append(
         Shape::List | Shape::Scalar(_) if !mapping.is_flow => {
             let colon = name.range.end + text[name.range.end..].find(':')? + 1;
             let end = if list.range.is_empty() { colon } else { list.range.end };
-            let text = format!("{}{}", &text[..colon], &text[end..]);
+            // Comments may stand between the key and its value.
+            let gap = text.get(colon..list.range.start.min(end)).filter(|gap| gap.contains('#'));
+            let kept = colon + gap.map_or(0, |gap| gap.trim_end().len());
+            let text = format!("{}{}", &text[..kept], &text[end..]);
             let lines = style.block(&json!(items), column + style.list_offset);
-            Some(insert_lines(&text, colon, column, &style.join(&lines), style))
+            Some(insert_lines(&text, kept, column, &style.join(&lines), style))
         }
         Shape::List | Shape::Scalar(_) | Shape::Alias | Shape::Mapping => None,
     }

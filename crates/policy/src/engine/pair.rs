@@ -6,7 +6,7 @@ use crate::condition::Locality;
 use crate::direction::Direction;
 use crate::explanation::{DecisionReason, ExplainedDecision, RuleId};
 use crate::packet::Transport;
-use crate::policy::{Policy, PolicyObject};
+use crate::policy::Policy;
 use crate::port::NamedPort;
 use crate::rule::{Action, Rule};
 use crate::tier::Layer;
@@ -257,7 +257,7 @@ impl<'a> PairRules<'a> {
         }
         let tier = self.table.policy(position).map(|policy| &policy.tier);
         let isolating = self.isolating().filter(|policy| Some(&policy.tier) == tier);
-        DecisionReason::Isolated(PolicyObject::of_policies(isolating.map(|policy| &**policy)))
+        DecisionReason::isolated_by(isolating.map(|policy| &**policy))
     }
 
     fn isolating_or_staged(self) -> impl Iterator<Item = (u32, &'a Arc<Policy>)> {

@@ -12,7 +12,9 @@ use super::{Query, rules};
 /// The first of the allow rules of `policies` that have the fewest mismatches.
 pub(super) fn find(policies: &[&Policy], query: &Query<'_>) -> Option<NearestRule> {
     let accepting = rules(policies, query.direction).filter(|(policy, _, rule)| {
-        rule.action == Action::Accept && query.matches_subject(policy, rule) == Truth::Yes
+        rule.action == Action::Accept
+            && !policy.object.is_release()
+            && query.matches_subject(policy, rule) == Truth::Yes
     });
     let (mismatches, (policy, index, rule)) = accepting
         .map(|candidate| (mismatches(candidate.2, query), candidate))

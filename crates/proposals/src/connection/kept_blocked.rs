@@ -1,7 +1,8 @@
 //! The connections that a person keeps blocked, at whichever end and in whichever list.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use netenf_api::metadata::KEPT_BLOCKED_ANNOTATION;
 use netenf_api::{Mode, RuleEvidence, Violation};
 
 use super::{ConnectionKey, End, is_hidden};
@@ -14,6 +15,10 @@ pub struct KeptBlocked {
     decided: BTreeSet<ConnectionKey>,
     /// Those with a drop that may be an outage. No decision in another place hides it.
     failing: BTreeSet<ConnectionKey>,
+    /// The names of those that are decided in an annotation, or for another run of their Job.
+    by_name: BTreeSet<String>,
+    /// For each run of a Job with several names, the one that stands for all.
+    runs: BTreeMap<End, End>,
 }
 
 /// Whether one of `rules` allows the dropped connection, or may because the source hides its address.
@@ -48,12 +53,53 @@ impl KeptBlocked {
             .iter()
             .filter(|violation| is_meant_to_pass(object.evidence(), violation));
         self.failing.extend(failing.map(key));
+        self.by_name.extend(Self::annotated(object).into_keys());
+    }
+
+    /// The decisions of `object` about other workloads than its own: the reason for each connection.
+    pub fn annotated(object: &Resource) -> BTreeMap<String, String> {
+        let text = object.annotation(KEPT_BLOCKED_ANNOTATION);
+        text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default()
+    }
+
+    /// Stores such a decision, or without a `reason` removes it.
+    pub fn annotate(object: &mut Resource, connection: &ConnectionKey, reason: Option<&str>) {
+        let mut all = Self::annotated(object);
+        match reason {
+            Some(reason) => all.insert(connection.to_string(), reason.to_owned()),
+            None => all.remove(&connection.to_string()),
+        };
+        let text = serde_json::to_string(&all).ok().filter(|_| !all.is_empty());
+        object.set_annotation(KEPT_BLOCKED_ANNOTATION, text);
+    }
+
+    /// Lets the decisions so far hold for all `runs` of a Job, each with the run that stands for it.
+    pub fn join_runs(&mut self, runs: BTreeMap<End, End>) {
+        let first: BTreeMap<_, _> =
+            runs.iter().map(|(run, first)| (run.to_string(), first)).collect();
+        let names = self.decided.iter().map(ToString::to_string).chain(self.by_name.clone());
+        self.by_name.extend(names.filter_map(|name| {
+            let (client, rest) = name.split_once(' ')?;
+            Some(format!("{} {rest}", first.get(client)?))
+        }));
+        self.runs = runs;
+    }
+
+    /// The key that all runs of its client have in common.
+    pub fn for_any_run(&self, key: &ConnectionKey) -> ConnectionKey {
+        let client = self.runs.get(&key.client).unwrap_or(&key.client).clone();
+        ConnectionKey { client, server: key.server.clone(), ..*key }
     }
 
     /// Whether the connection stays blocked. A decision about `world` holds for each outside client.
     pub fn contains(&self, key: &ConnectionKey) -> bool {
-        let is_decided = self.decided.contains(key)
-            || (matches!(key.client, End::Outside(_)) && self.decided.contains(&key.for_world()));
+        let has = |key: &ConnectionKey| {
+            self.decided.contains(key)
+                || (!self.by_name.is_empty()
+                    && self.by_name.contains(&self.for_any_run(key).to_string()))
+        };
+        let is_decided =
+            has(key) || (matches!(key.client, End::Outside(_)) && has(&key.for_world()));
         is_decided && !self.failing.contains(key)
     }
 

@@ -28,7 +28,14 @@ pub(crate) fn check(resource: &Resource) -> Result<(), RefusalReason> {
         return Err(RefusalReason::IstioEgress);
     }
     let body = resource.body().ok_or(RefusalReason::NoBody { backend: resource.backend() })?;
-    if body.selector().is_none_or(is_empty) { Err(RefusalReason::EmptySelector) } else { Ok(()) }
+    if body
+        .selector()
+        .is_none_or(|pods| is_empty(pods) && !super::default_deny::is_default_deny(resource))
+    {
+        Err(RefusalReason::EmptySelector)
+    } else {
+        Ok(())
+    }
 }
 
 /// Whether the object has a rule.

@@ -29,6 +29,7 @@ pub enum DenyAll {
 const TOOL_KEYS: &[&str] = &[
     "kubectl.kubernetes.io/last-applied-configuration",
     "argocd.argoproj.io/tracking-id",
+    "argocd.argoproj.io/instance",
     "kustomize.toolkit.fluxcd.io/",
     "helm.toolkit.fluxcd.io/",
     "meta.helm.sh/",
@@ -186,7 +187,7 @@ fn is_ours(key: &str) -> bool {
     key.split_once('/').is_some_and(|(prefix, _)| prefix == GROUP)
 }
 
-fn is_of_tool(key: &str) -> bool {
+pub(crate) fn is_of_tool(key: &str) -> bool {
     TOOL_KEYS.iter().any(|known| match known.strip_suffix('/') {
         Some(prefix) => key.split_once('/').is_some_and(|(own, _)| own == prefix),
         None => key == *known,

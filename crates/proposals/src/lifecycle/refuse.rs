@@ -76,7 +76,7 @@ impl fmt::Display for RuleKey {
     }
 }
 
-pub(super) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason> {
+pub(crate) fn remove_rule(object: &mut Resource, key: &RuleKey) -> Result<(), RefusalReason> {
     let unknown = || RefusalReason::UnknownRule { rule: key.to_string() };
     let position = key.position(object.evidence()).ok_or_else(unknown)?;
     if object.evidence()[position].refused {

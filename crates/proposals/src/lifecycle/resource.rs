@@ -17,6 +17,7 @@ use netenf_policy::Policy;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
 
+use super::default_deny::{DefaultDeny, exclude};
 use crate::backend::rule::Rule;
 use crate::backend::{self, Body, BodyMut};
 use crate::convert;
@@ -196,7 +197,12 @@ impl Resource {
     /// The body in the model that decides about connections.
     pub fn translate(&self) -> Option<(Policy, Vec<Diagnostic>)> {
         let key = self.key();
-        Some(self.body()?.translate((key.kind.as_str(), &key.namespace, &key.name)))
+        let (mut model, diagnostics) =
+            self.body()?.translate((key.kind.as_str(), &key.namespace, &key.name));
+        if let Some(closing) = self.as_policy().and_then(DefaultDeny::of) {
+            exclude(&mut model, closing.open_proposals().into_values());
+        }
+        Some((model, diagnostics))
     }
 
     /// The selector of the pods that the policy applies to.

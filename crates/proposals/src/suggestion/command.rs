@@ -77,6 +77,8 @@ pub struct Place {
     pub namespaces: Option<Namespaces>,
     /// The flags by which the user has named the folder or the cluster.
     pub store: Vec<String>,
+    /// The folder of manifests that gets the changes instead of the store.
+    pub manifests: Option<String>,
 }
 
 /// What a verb does with the store.
@@ -161,10 +163,23 @@ impl Command {
             Some(Namespaces::All) => words.push("-A"),
             None => {}
         }
+        if let Some(folder) = place.manifests.as_deref().filter(|_| self.can_write_manifests()) {
+            words.extend(["--output-dir", folder]);
+        }
         if access != Access::None {
             words.extend(place.store.iter().map(String::as_str));
         }
         words
+    }
+
+    fn can_write_manifests(&self) -> bool {
+        matches!(
+            self.verb,
+            Subcommand::Ack | Subcommand::Allow | Subcommand::Confirm | Subcommand::Promote
+        ) && !self
+            .arguments
+            .iter()
+            .any(|word| matches!(&**word, "--resume" | "--into" | "--output-dir"))
     }
 
     /// The command line, quoted so that a shell takes names as text.

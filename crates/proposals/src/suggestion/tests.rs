@@ -16,6 +16,10 @@ fn a_suggested_command_gets_the_flags_that_it_lacks(
     #[case] advice: Advice,
     #[case] expected: &str,
 ) {
-    let place = Place { namespaces: Some(namespaces), store: vec!["--dir".into(), "a b".into()] };
+    let place = Place {
+        namespaces: Some(namespaces),
+        store: vec!["--dir".into(), "a b".into()],
+        manifests: None,
+    };
     assert_eq!(advice.text(&place), expected.replace('K', "kubectl netenf"));
 }

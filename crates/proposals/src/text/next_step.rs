@@ -197,7 +197,8 @@ fn required_change(object: &Resource, item: &UncoveredPeer) -> Option<String> {
     (names_pods && lacks_labels && item.selector.is_none()).then(|| label_change(&item.peer))
 }
 
-fn label_change(peer: &PeerRef) -> String {
+/// Says where the pods of a peer need a label.
+pub fn label_change(peer: &PeerRef) -> String {
     let name = peer.name.as_deref().unwrap_or("NAME");
     let (field, value, object) = match peer.kind.as_deref() {
         Some("CronJob") => {

@@ -125,7 +125,8 @@ fn selected_namespace(selector: &LabelSelector) -> Option<&str> {
     selector.match_labels.as_ref()?.get("kubernetes.io/metadata.name").map(String::as_str)
 }
 
-fn selector_text(selector: &LabelSelector) -> String {
+/// The labels of a selector, as `kubectl` takes them.
+pub fn selector_text(selector: &LabelSelector) -> String {
     let labels =
         selector.match_labels.iter().flatten().map(|(key, value)| format!("{key}={value}"));
     let expressions = selector.match_expressions.iter().flatten().map(|one| {

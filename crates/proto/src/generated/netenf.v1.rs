@@ -1607,6 +1607,9 @@ pub struct ReportEdgesRequest {
     /// It is sent with `policy_version`. An agent that sends it also gets those of the other nodes.
     #[prost(message, optional, tag = "13")]
     pub starting_pods: ::core::option::Option<StartingPods>,
+    /// Whether the agent reports the attempts that other packet filters of its node stop.
+    #[prost(bool, tag = "14")]
+    pub sees_drops: bool,
 }
 /// The pods of one node whose addresses the API server does not have yet. It replaces the last list.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -1632,7 +1635,7 @@ pub struct StartingPod {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct EdgeReport {
     /// The edge. The subject is a pod of the reporting node. An agent that knows only addresses leaves
-    /// out the direction, except for a denial.
+    /// out the direction, except for a denial of its own enforcer.
     #[prost(message, optional, tag = "1")]
     pub edge: ::core::option::Option<Edge>,
     /// Connections.
@@ -1647,7 +1650,8 @@ pub struct EdgeReport {
     /// When the last began.
     #[prost(message, optional, tag = "5")]
     pub last_seen: ::core::option::Option<::prost_types::Timestamp>,
-    /// What was done with them.
+    /// What was done with them. A deny without a direction has an unknown cause. Closed sockets have no
+    /// verdict.
     #[prost(enumeration = "Verdict", tag = "6")]
     pub verdict: i32,
     /// What the policies said in the edge's direction. A deny in monitor stands beside an allow in
@@ -1667,6 +1671,9 @@ pub struct EdgeReport {
     /// answer. The addresses belong to the pods of that time.
     #[prost(message, optional, tag = "11")]
     pub idle_since: ::core::option::Option<::prost_types::Timestamp>,
+    /// When the last began whose TCP handshake the node saw succeed.
+    #[prost(message, optional, tag = "12")]
+    pub last_opened: ::core::option::Option<::prost_types::Timestamp>,
 }
 /// Says how far the controller has come.
 #[derive(Clone, PartialEq, ::prost::Message)]

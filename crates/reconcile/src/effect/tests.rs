@@ -77,6 +77,7 @@ fn plan(own: &WorkloadNetworkPolicy) -> Vec<Step> {
         extended: crate::ExtendedState::default(),
         missed_pods: &[],
         bypassed_by: None,
+        neighbors: crate::Neighbors::default(),
         nodes: None,
         refusal: None,
         now: &fixture::time(SINCE),

@@ -42,6 +42,7 @@ fn state<'a>(policy: &'a WorkloadNetworkPolicy, now: &'a Time) -> PolicyState<'a
         extended: crate::ExtendedState::default(),
         missed_pods: &[],
         bypassed_by: None,
+        neighbors: crate::Neighbors::default(),
         nodes: None,
         refusal: None,
         now,

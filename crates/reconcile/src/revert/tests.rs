@@ -15,6 +15,44 @@ fn policy(text: &str) -> WorkloadNetworkPolicy {
 }
 
 #[rstest]
+#[case::starts("trial=10m", "revert-at trial trial-started")]
+#[case::runs(
+    "trial=10m trial-started=x revert-at=2027-01-01T00:00:00Z",
+    "revert-at trial trial-started"
+)]
+#[case::confirmed_by_a_commit("trial-started=x revert-at=2027-01-01T00:00:00Z", "")]
+#[case::confirmed_in_the_cluster("trial=10m trial-started=x", "trial trial-started")]
+#[case::passes(
+    "trial=10m trial-started=x revert-at=2026-01-01T00:00:00Z",
+    "reverted suspended trial"
+)]
+#[case::invalid("trial=soon", "reverted suspended trial")]
+#[case::suspended("trial=10m suspended=x", "suspended trial")]
+fn the_trial_of_a_manifest_changes_nothing_that_the_manifest_has(
+    #[case] before: &str,
+    #[case] after: &str,
+) {
+    let mut object = Resource::from(policy("protect"));
+    for (name, value) in before.split(' ').filter_map(|pair| pair.split_once('=')) {
+        object.set_annotation(&format!("{GROUP}/{name}"), Some(value.to_owned()));
+    }
+    if let Some(Step::Replace(ManagedObject::CustomResource(written))) =
+        reconcile_revert(object.as_policy().unwrap(), &now()).first()
+    {
+        object = written.clone();
+    }
+    let names: Vec<_> = object
+        .metadata()
+        .annotations
+        .iter()
+        .flatten()
+        .map(|(name, _)| &name[GROUP.len() + 1..])
+        .collect();
+    assert_eq!((&*names.join(" "), object.mode()), (after, Some(Mode::Protect)));
+    assert_eq!(reconcile_revert(object.as_policy().unwrap(), &now()), []);
+}
+
+#[rstest]
 #[case::no_limit("protect", None, 0)]
 #[case::new("protect revert-after=10m", Some("protect revert-at=2026-09-02T10:10:00Z"), 0)]
 #[case::a_day("protect revert-after=1d", Some("protect revert-at=2026-09-03T10:00:00Z"), 0)]

@@ -13,6 +13,7 @@ use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{Config, Learner, Limits, Observation, Timestamp};
 use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Enforcer, Index};
+use netenf_proposals::default_deny;
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_reconcile::{
     self as reconcile, ExtendedState, LearnedInput, Learning, PolicyState, ProposalState, Step,
@@ -124,8 +125,23 @@ impl Agent {
         let objects = store.named(name);
         let proposal = objects[0].and_then(Resource::as_proposal);
         let policy = objects[1].and_then(Resource::as_policy);
+        let policies = store.objects.values().filter_map(Resource::as_policy);
+        let (enforced, unenforced): (Vec<_>, Vec<_>) = policies
+            .partition(|policy| store.native.contains_key(policy.metadata.name.as_ref().unwrap()));
+        let closing = objects[1].and_then(Resource::direction).map(default_deny::name);
+        let parts = store
+            .native
+            .iter()
+            .filter(|(name, _)| closing.is_some_and(|closing| name.starts_with(closing)));
+        let parts: Vec<_> = parts.map(|(_, part)| part.clone()).collect();
         let state = policy.map(|policy| PolicyState {
             policy,
+            neighbors: reconcile::Neighbors {
+                parts: &parts,
+                enforced: &enforced,
+                unenforced: &unenforced,
+                missed: &[],
+            },
             native: store.native.get(name),
             backend: Backend::Kubernetes,
             enforcer: Enforcer::Present { name: "the interpreter" },

@@ -18,9 +18,15 @@ use crate::network::flow;
 use crate::person::{Person, stands_for};
 use crate::store::{Store, View};
 use crate::world::{
-    CALLS, Call, DECLARED_NAME, DEPLOYMENTS, Host, NAMESPACE, POOL, Plugin, START, Setup,
+    CALLS, Call, DECLARED_NAME, DEPLOYMENTS, Host, LATER, NAMESPACE, POOL, Plugin, START, Setup,
     WEB_TO_DB, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_STRANGER, World, workload,
 };
+
+mod closed;
+mod release;
+
+pub(crate) use closed::Opening;
+pub(crate) use release::Release;
 
 /// The most commands that a person runs until the namespace is protected.
 const MAX_COMMANDS: usize = 12;
@@ -47,6 +53,14 @@ pub(crate) enum Event {
     Demote,
     /// The person suspends the namespace, and resumes it.
     Suspend,
+    /// The person opens one workload.
+    Open(&'static str, Opening),
+    /// The person prepares a release, and deploys it.
+    Deploy(Release),
+    /// Somebody installs a second database without asking.
+    Install,
+    /// A later workload is removed, as by a rollback.
+    Remove(&'static str),
 }
 
 pub(crate) struct Life {
@@ -133,6 +147,10 @@ impl Life {
             }
             Event::Follow => self.follow(),
             Event::Protect => self.follow_until(Self::is_protected),
+            Event::Open(name, opening) => self.open(name, opening),
+            Event::Deploy(release) => self.deploy(release),
+            Event::Install => self.start_pod("db2"),
+            Event::Remove(name) => self.remove(name),
             Event::Demote | Event::Suspend if !self.is_protected() => {}
             Event::Demote => self.go_back(|view| {
                 let all: Vec<_> = view.objects().iter().collect();
@@ -235,10 +253,18 @@ impl Life {
     }
 
     fn reconcile(&mut self) {
-        let is_due = |end: jiff::Timestamp| end.as_second() <= self.store.now;
+        let now = self.store.now;
+        let is_due = |end: jiff::Timestamp| end.as_second() <= now;
         let has_ended = self.policies().filter_map(lifecycle::end_of_trial).any(is_due);
         let was_protected = self.is_protected();
+        self.store.verdicts = vec![self.store.network.verdicts()];
         self.agent.reconcile(&mut self.store, &self.index);
+        self.check_transitions();
+        self.check_isolation();
+        assert!(
+            !self.policies().filter_map(lifecycle::end_of_trial).any(is_due),
+            "the way back works: a trial goes on"
+        );
         for policy in self.policies().filter(|policy| policy.cut_violations() > 0) {
             assert_eq!(
                 policy.violations().len(),
@@ -247,9 +273,7 @@ impl Life {
                 policy.key()
             );
         }
-        if has_ended {
-            self.check_open();
-        } else {
+        if !has_ended {
             assert_eq!(self.is_protected(), was_protected, "a trial ends only by a real outage");
         }
     }
@@ -257,16 +281,12 @@ impl Life {
     fn go_back(&mut self, verb: impl FnOnce(&View) -> Plan) {
         let before = self.view();
         self.write(verb(&before));
-        self.check_open();
+        let denied = CALLS.iter().find(|call| self.is_denied(**call));
+        assert_eq!(denied, None, "the way back works");
         for stored in before.objects() {
             let after = &self.store.objects[&stored.object.key()];
             assert!(after.body() == stored.object.body(), "the way back works: rules have changed");
         }
-    }
-
-    fn check_open(&self) {
-        let denied = CALLS.iter().find(|call| self.is_denied(**call));
-        assert_eq!(denied, None, "the way back works");
     }
 
     fn follow_until(&mut self, is_done: impl Fn(&Self) -> bool) {
@@ -335,7 +355,10 @@ impl Life {
             assert!(has_advice, "advice ends: {key} needs an override: {check:?}");
             let hint = check.hint.as_ref().unwrap().to_string();
             restarted.extend(
-                DEPLOYMENTS.iter().filter(|name| hint.contains(&format!("deployment/{name}"))),
+                DEPLOYMENTS
+                    .iter()
+                    .chain(&LATER)
+                    .filter(|name| hint.contains(&format!("deployment/{name}"))),
             );
         }
         for name in restarted {

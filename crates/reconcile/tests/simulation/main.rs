@@ -1,4 +1,4 @@
-//! Simulates the life of a namespace, from its first flow to a confirmed protect mode.
+//! Simulates the life of a namespace, from its first flow to protect mode and through its releases.
 //!
 //! The real learner, verbs and reconcilers run on a clock of their own. `life.rs` has the events, and
 //! the guarantees that hold after any sequence of them. `PROPTEST_CASES` sets the number of lives.
@@ -8,10 +8,10 @@ use proptest::prelude::*;
 use rstest::rstest;
 
 use crate::life::Event::{
-    Call, Demote, Evaluate, Follow, MoveServer, Protect, RestartAgent, Rollout, Suspend, Visitors,
-    Wait,
+    Call, Demote, Deploy, Evaluate, Follow, Install, MoveServer, Open, Protect, Remove,
+    RestartAgent, Rollout, Suspend, Visitors, Wait,
 };
-use crate::life::{Event, Life};
+use crate::life::{Event, Life, Opening, Release};
 use crate::world::{
     BACKUP_TO_OUTSIDE, MIGRATION, WEB_TO_DIRECTORY, WEB_TO_RECORDS, WEB_TO_STRANGER,
 };
@@ -32,6 +32,15 @@ const CILIUM: Setup = Setup {
     wants_visitors: true,
 };
 const CALICO: Setup = Setup { plugin: Plugin::Calico, ..CILIUM };
+
+const OPENINGS: [Opening; 3] = [Opening::Demote, Opening::Suspend, Opening::Git];
+const RELEASES: [Release; 5] = [
+    Release::Hook("seed-1"),
+    Release::Hook("seed-2"),
+    Release::Component,
+    Release::Rename("records", "archive"),
+    Release::Rename("worker", "runner"),
+];
 
 fn setup() -> impl Strategy<Value = Setup> {
     let plugin = prop_oneof![Just(Plugin::Cilium), Just(Plugin::Calico)];
@@ -59,6 +68,11 @@ fn event() -> impl Strategy<Value = Event> {
         3 => Just(MoveServer),
         2 => Just(Demote),
         2 => Just(Suspend),
+        4 => (prop::sample::select(&DEPLOYMENTS[..]), prop::sample::select(&OPENINGS[..]))
+            .prop_map(|(name, opening)| Open(name, opening)),
+        8 => prop::sample::select(&RELEASES[..]).prop_map(Deploy),
+        2 => Just(Install),
+        3 => prop::sample::select(&["db2", "search", "archive", "runner"][..]).prop_map(Remove),
         3 => prop_oneof![20 => 1..15_u16, 1 => Just(120)].prop_map(Visitors),
     ]
 }
@@ -95,6 +109,10 @@ proptest! {
 #[case::a_drop_arrives_after_its_answer(CALICO, &[Protect, Call(WEB_TO_DIRECTORY), Wait(10), Call(WEB_TO_DIRECTORY), Follow])]
 #[case::a_rule_is_loaded_late(Setup { loading_time: 30, ..CALICO }, &[Protect, Wait(40), Call(WEB_TO_RECORDS), Wait(10), Follow, Wait(10), Call(WEB_TO_RECORDS)])]
 #[case::a_server_moves_after_an_ack(CALICO, &[Call(WEB_TO_DIRECTORY), Protect, Call(WEB_TO_STRANGER), Wait(200), Call(WEB_TO_STRANGER), Wait(10), Follow, Follow, MoveServer])]
+#[case::git_opens_one_of_two_databases(CILIUM, &[Protect, Install, Open("db", Opening::Git)])]
+#[case::a_monitored_workload_is_removed(CILIUM, &[Install, Protect, Open("db2", Opening::Demote), Remove("db2")])]
+#[case::a_hook_has_the_labels_of_a_suspended_workload(CILIUM, &[Deploy(RELEASES[0]), Open("web", Opening::Suspend)])]
+#[case::releases_follow_each_other(Setup { has_idle_pool: true, ..CILIUM }, &RELEASES.map(Deploy))]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

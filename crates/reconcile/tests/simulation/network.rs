@@ -12,7 +12,7 @@ use netenf_objects::object::parse_object;
 use netenf_policy::{Connection, Endpoint, PodEndpoint, Policy, Protocol};
 use netenf_proposals::native_policy::NativePolicy;
 
-use crate::world::{Call, Host, Plugin, workload};
+use crate::world::{CALLS, Call, Host, Plugin, labels, workload};
 
 /// Each version of each NetworkPolicy, with the time at which it was written.
 #[derive(Default)]
@@ -31,6 +31,19 @@ impl Network {
             Index::of([object]).policies().next().cloned().unwrap()
         });
         self.0.entry(name.to_owned()).or_default().push(Version { written_at: now, policy });
+    }
+
+    /// Whether a policy isolates the pod in this direction.
+    pub(crate) fn isolates(&self, name: &'static str, direction: Direction) -> bool {
+        let (client, server) =
+            direction.subject_and_peer(Host::Pod(name), Host::at([192, 0, 2, 1]));
+        self.denial(Call::needed(client, server, 1), i64::MAX).is_some()
+    }
+
+    /// Whether each of the usual calls is denied, and whether two new pods are isolated.
+    pub(crate) fn verdicts(&self) -> Vec<bool> {
+        let denied = CALLS.iter().map(|call| self.denial(*call, i64::MAX).is_some());
+        denied.chain(["db2", "search"].map(|name| self.isolates(name, Direction::Egress))).collect()
     }
 
     /// The end that denies `call`, by the policies that were written until `time`.
@@ -87,7 +100,7 @@ pub(crate) fn flow(plugin: Plugin, call: Call, denial: Option<Direction>, now: i
 fn endpoint(host: Host) -> Endpoint {
     let Host::Pod(name) = host else { return Endpoint::Address(host.address().into()) };
     Endpoint::Pod(PodEndpoint {
-        labels: [("app", name)].into_iter().collect(),
+        labels: labels(name).into_iter().collect(),
         addresses: vec![host.address().into()],
         ..Index::default().pod_in(&workload(name).namespace)
     })
@@ -98,7 +111,8 @@ fn reported(plugin: Plugin, host: Host) -> FlowEndpoint {
     match (host, plugin) {
         (Host::Pod(name), _) => {
             identity.namespace = Some(workload(name).namespace);
-            identity.labels = vec![("app".into(), name.into())];
+            identity.labels =
+                labels(name).into_iter().map(|(key, value)| (key.into(), value.into())).collect();
             identity.pod = Some(match plugin {
                 Plugin::Cilium => PodName::Exact(format!("{name}-pod").into()),
                 Plugin::Calico => PodName::Generated(format!("{name}-").into()),

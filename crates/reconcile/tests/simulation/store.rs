@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Tables};
-use netenf_api::Violation;
+use netenf_api::metadata::{DEFAULT_DENY_EGRESS, DEFAULT_DENY_INGRESS, default_deny_of};
+use netenf_api::{Mode, Violation};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::{
@@ -28,6 +29,8 @@ pub(crate) struct Store {
     pub(crate) tables: Tables,
     /// The names of the objects that wait for the reconciler.
     pub(crate) queue: BTreeSet<String>,
+    /// The verdicts of the network after each write.
+    pub(crate) verdicts: Vec<Vec<bool>>,
 }
 
 /// The cluster as one command reads it.
@@ -47,8 +50,10 @@ impl Store {
             unknown_fields: Vec::new(),
         };
         let objects: Vec<_> = self.objects.values().map(stored).collect();
-        let traffic =
+        let mut traffic =
             RecordedTraffic::of_cluster(&objects, &self.tables, index, Some(time(self.now).0));
+
+        traffic.expect_next_runs();
         let edges = [&traffic.edges[..], &traffic.denied].concat();
         View { objects, traffic, edges, now: self.now }
     }
@@ -87,16 +92,45 @@ impl Store {
             Step::Create(ManagedObject::Native(native))
             | Step::Replace(ManagedObject::Native(native)) => {
                 let name = native.metadata.name.clone().unwrap();
-                self.network.write(&name, Some(&native), self.now);
+                self.enforce(&name, Some(&native));
                 self.native.insert(name, *native);
             }
             Step::Delete(ManagedObject::Native(native)) => {
                 let name = native.metadata.name.unwrap();
-                self.network.write(&name, None, self.now);
+                self.enforce(&name, None);
                 self.native.remove(&name);
             }
             Step::ExportAcknowledgements(_) | Step::Event(_) => {}
         }
+    }
+
+    fn enforce(&mut self, name: &str, native: Option<&NativePolicy>) {
+        self.network.write(name, native, self.now);
+        self.verdicts.push(self.network.verdicts());
+        self.enqueue(name);
+    }
+
+    /// Queues what depends on the objects with this name.
+    fn enqueue(&mut self, name: &str) {
+        self.queue.extend([name, DEFAULT_DENY_EGRESS, DEFAULT_DENY_INGRESS].map(str::to_owned));
+        if default_deny_of(name).is_some() {
+            let monitoring = self
+                .objects
+                .iter()
+                .filter(|(_, policy)| policy.mode_in_force() == Some(Mode::Monitor));
+            self.queue.extend(
+                monitoring
+                    .map(|(key, _)| key.name.clone())
+                    .filter(|name| self.native.contains_key(name)),
+            );
+        }
+    }
+
+    /// Deletes a policy, and its NetworkPolicy as the garbage collector does.
+    pub(crate) fn delete_policy(&mut self, key: &ResourceKey) {
+        self.objects.remove(key);
+        self.native.remove(&key.name);
+        self.enforce(&key.name, None);
     }
 
     fn create(&mut self, mut object: Resource) {
@@ -107,7 +141,7 @@ impl Store {
         self.insert(with_status(object, None));
     }
 
-    fn replace(&mut self, mut object: Resource) {
+    pub(crate) fn replace(&mut self, mut object: Resource) {
         let stored = &self.objects[&object.key()];
         let change = i64::from(!stored.has_same_spec(&object));
         object.metadata_mut().generation = stored.metadata().generation.map(|last| last + change);
@@ -115,7 +149,7 @@ impl Store {
     }
 
     fn insert(&mut self, object: Resource) {
-        self.queue.insert(object.key().name);
+        self.enqueue(&object.key().name);
         self.objects.insert(object.key(), object);
     }
 }
@@ -148,7 +182,7 @@ impl StoreView for View {
     }
 
     fn traffic(&self) -> Result<RecordedTraffic, RequestError> {
-        unreachable!("the verbs of a namespace get the traffic as an argument")
+        Ok(RecordedTraffic::of_cluster(&self.objects, &Tables::new(), Index::default(), None))
     }
 
     fn edges(&self) -> Result<&[ObservedEdge], RequestError> {

@@ -13,6 +13,10 @@ pub(crate) const NAMESPACE: &str = "shop";
 pub(crate) const START: i64 = 1_800_000_000;
 pub(crate) const DEPLOYMENTS: [&str; 4] = ["web", "db", "worker", "records"];
 
+/// The workloads that may be added to the namespace.
+pub(crate) const LATER: [&str; 7] =
+    ["db2", "debug", "search", "archive", "runner", "seed-1", "seed-2"];
+
 /// The name under which the manifest of `web` may declare [`WEB_TO_OUTSIDE`].
 pub(crate) const DECLARED_NAME: &str = "sms.example.test";
 
@@ -80,7 +84,7 @@ pub(crate) struct Call {
 /// The objects of the cluster.
 pub(crate) struct World {
     lasting: Vec<Object>,
-    /// The pod of each workload that has one, and the Job of that pod.
+    /// The pod of each workload that has one, and the owners of that pod.
     running: BTreeMap<&'static str, Vec<Object>>,
 }
 
@@ -91,7 +95,9 @@ impl Host {
 
     pub(crate) fn address(self) -> Ipv4Addr {
         match self {
-            Self::Pod(name) => Ipv4Addr::new(10, 244, name.as_bytes()[0], name.as_bytes()[1]),
+            Self::Pod(name) => {
+                Ipv4Addr::new(10, 244, name.as_bytes()[0], name.bytes().fold(0, u8::wrapping_add))
+            }
             Self::Outside(address) => address,
         }
     }
@@ -123,7 +129,6 @@ impl World {
         ];
         let mut world = Self { lasting, running: BTreeMap::new() };
         for name in DEPLOYMENTS.into_iter().chain(["stranger", "coredns"]) {
-            world.lasting.push(object(&workload(name), None, &spec(name)));
             world.start_pod(name, START - 3_600);
         }
         world
@@ -148,13 +153,21 @@ impl World {
             "kind": "Pod",
             "metadata": {
                 "namespace": &*top.namespace, "name": format!("{name}-pod"), "generateName": format!("{name}-"),
-                "labels": {"app": name}, "creationTimestamp": started, "ownerReferences": [reference(&owner)],
+                "labels": labels(name), "creationTimestamp": started, "ownerReferences": [reference(&owner)],
             },
             "spec": {"nodeName": "node", "containers": [{"name": name}]},
             "status": {"phase": "Running", "startTime": started, "podIP": Host::Pod(name).address()},
         });
         let owner = object(&owner, Some(&top).filter(|top| **top != owner), &spec(name));
-        self.running.insert(name, vec![owner, parse_object("Pod", pod).unwrap()]);
+        let mut objects = vec![owner, parse_object("Pod", pod).unwrap()];
+        if kind == "ReplicaSet" {
+            objects.push(manifest(name));
+        }
+        self.running.insert(name, objects);
+    }
+
+    pub(crate) fn remove(&mut self, name: &str) {
+        self.running.remove(name);
     }
 
     /// Deletes the Jobs with their pods.
@@ -166,7 +179,7 @@ impl World {
 pub(crate) fn workload(name: &str) -> Workload {
     match name {
         "backup" => Workload::new(NAMESPACE, "CronJob", name),
-        "migrate" => Workload::new(NAMESPACE, "Job", name),
+        "migrate" | "seed-1" | "seed-2" => Workload::new(NAMESPACE, "Job", name),
         "stranger" => Workload::new("other", "Deployment", name),
         "coredns" => Workload::new("kube-system", "Deployment", name),
         _ => Workload::new(NAMESPACE, "Deployment", name),
@@ -177,10 +190,30 @@ pub(crate) fn time(seconds: i64) -> Time {
     Time(jiff::Timestamp::from_second(seconds).unwrap())
 }
 
+/// The labels of a pod, as Helm charts write them.
+pub(crate) fn labels(name: &str) -> BTreeMap<String, String> {
+    let labels: &[_] = match name {
+        "stranger" | "coredns" | "cilium" | "calico-node" | "debug" => {
+            return [("app".to_owned(), name.to_owned())].into();
+        }
+        "db" => &[("name", "postgresql"), ("instance", "shop"), ("component", "primary")],
+        "db2" => &[("name", "postgresql"), ("instance", "second"), ("component", "primary")],
+        "seed-1" | "seed-2" => &[("instance", "shop")],
+        _ => &[("name", "shop"), ("instance", "shop"), ("component", name)],
+    };
+    let all = labels.iter().chain(&[("managed-by", "Helm")]);
+    all.map(|(key, value)| (format!("app.kubernetes.io/{key}"), (*value).to_owned())).collect()
+}
+
+/// The object of a Deployment or a Job.
+pub(crate) fn manifest(name: &str) -> Object {
+    object(&workload(name), None, &spec(name))
+}
+
 fn spec(name: &str) -> Value {
     let pod =
-        json!({"metadata": {"labels": {"app": name}}, "spec": {"containers": [{"name": name}]}});
-    json!({"selector": {"matchLabels": {"app": name}}, "template": pod})
+        json!({"metadata": {"labels": labels(name)}, "spec": {"containers": [{"name": name}]}});
+    json!({"selector": {"matchLabels": labels(name)}, "template": pod})
 }
 
 fn reference(Workload { kind, name, .. }: &Workload) -> Value {

@@ -14,6 +14,9 @@ use crate::diagnostic::{Diagnostic, Severity};
 use crate::error::StoreError;
 use crate::store::History;
 
+/// The files are YAML. Up to 0.3.0 they had that ending, so Argo CD and Flux took them for manifests.
+const ENDING: &str = ".revision";
+
 /// Maximum number of revisions per name. The oldest ones are removed.
 pub(super) const MAX_REVISIONS: usize = 100;
 
@@ -82,7 +85,7 @@ impl<'a> Numbering<'a> {
             Some(None) => first_free(self.store, &key, plan)?,
         };
         names.insert(key.name.clone(), Some(number + 1));
-        let file = folder(&key.namespace).join(&key.name).join(format!("{number}.yaml"));
+        let file = folder(&key.namespace).join(&key.name).join(format!("{number}{ENDING}"));
         plan.applied.revisions.push((key, number));
         // The folders above were checked, and no file has a free number.
         let files = (self.store.root.join(&file), self.store.real.join(&file));
@@ -122,7 +125,9 @@ fn numbered(
     let mut numbered = Vec::new();
     for name in read::names(&folder)? {
         // `u32`, so that the number after the largest one always fits into `u64`.
-        if let Some(Ok(number)) = name.strip_suffix(".yaml").map(str::parse::<u32>) {
+        if let Some(Ok(number)) =
+            name.strip_suffix(ENDING).or(name.strip_suffix(".yaml")).map(str::parse::<u32>)
+        {
             numbered.push((u64::from(number), folder.join(name)));
         }
     }

@@ -1,27 +1,22 @@
-//! Gives a workload that the default-deny closes policies of its own. A rule in the default-deny
-//! would be for all future pods.
+//! Gives a workload policies of its own. A rule in the default-deny would be for all pods.
 
-use std::collections::BTreeSet;
-
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_api::metadata::{REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION};
 use netenf_api::{Backend, Direction, PeerRef, Provenance, UncoveredReason};
-use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::{Index, translation};
-use netenf_proposals::lifecycle::{Resource, ResourceKey, Stored};
+use netenf_proposals::lifecycle::Stored;
 use netenf_proposals::{render, text};
 
 use crate::changes::Changes;
 use crate::default_deny::{self, is_default_deny};
 use crate::message::{Level, RequestError};
-use crate::new_policy;
-use crate::peer_selector::{is_for, peer_selector};
+use crate::new_policy::{self, DIRECTIONS, Infrastructure};
+use crate::peer_selector::peer_selector;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
-use crate::table::{Entry, Row, workload_of};
-use crate::unlisted;
+use crate::table::{Entry, Listing, Row, workload_of};
+use crate::{own_policy, unlisted};
 
-/// Replaces the entries of `call` in a default-deny by entries in the policies of its workloads.
+/// Replaces the entries of `row` in a default-deny, or in the policy of another workload, by entries in
+/// the policies of its ends.
 pub(super) fn move_entries<S: StoreView>(
     store: &S,
     index: &Index,
@@ -29,27 +24,51 @@ pub(super) fn move_entries<S: StoreView>(
     changes: &mut Changes,
     plan: &mut Plan,
 ) -> Result<(), S::Error> {
-    let is_closing = |entry: &mut Entry| {
-        store.may_change(&entry.object.namespace)
-            && store.find(&entry.object).is_some_and(|stored| is_default_deny(&stored.object))
-    };
-    let entries: Vec<Entry> = row.entries.extract_if(.., is_closing).collect();
-    for entry in entries {
-        let Some(closing) = changes.get(store, &entry.object) else { continue };
-        let Some(direction) = closing.direction() else { continue };
-        changes.get_mut(store, &entry.object)?.after.remove_entry(&entry.item.id);
-        let (subject, _) = row.subject_and_peer(direction);
-        let workload = workload_of(subject).ok_or_else(|| without_labels(subject))?;
-        for adopted in adopt(store, index, (subject, &workload), changes)? {
-            let text = format!("{adopted} now has policies of its own");
-            plan.follow_ups.push(Level::Info.message(text));
+    for direction in DIRECTIONS {
+        let subject = &row.subject_and_peer(direction).0.clone();
+        let Some(namespace) = subject.namespace.as_ref().filter(|name| store.may_change(name))
+        else {
+            continue;
+        };
+        let closing = default_deny::key(namespace, direction);
+        if row.entries.iter().any(|entry| entry.object == closing) {
+            create_policies(store, index, subject, changes, plan)?;
         }
-        let own = changes.get(store, &own_key(store, (subject, &workload), direction));
-        if let Some(own) =
-            own.filter(|own| row.entries.iter().all(|other| other.object != own.key()))
-            && unlisted::denies(store, index, own, row) != Some(false)
+        let own = own_policy::find(changes.objects(store), index, subject, direction);
+        let Some(own) = own.filter(|own| own.as_policy().is_some()).cloned() else { continue };
+        let owner = netenf_analysis::recorded_traffic::subject(&own);
+        if owner.kind != subject.kind && row.entries.iter().any(|entry| entry.object == own.key()) {
+            let text = format!(
+                "{} has the labels of {}, so the rules are for both",
+                text::peer(subject),
+                text::peer(&owner)
+            );
+            plan.warnings.push(Level::Warning.message(text));
+        }
+        let is_misplaced = |entry: &mut Entry| {
+            changes.get(store, &entry.object).is_some_and(|other| {
+                // A policy in monitor mode allows nothing, so each that selects the pods needs the rule.
+                let is_of_other =
+                    other.target_ref().is_some_and(|target| Some(target) != own.target_ref())
+                        && other.as_policy().is_some()
+                        && own.mode_in_force() == Some(netenf_api::Mode::Protect);
+                other.direction() == Some(direction) && (is_default_deny(other) || is_of_other)
+            })
+        };
+        let misplaced: Vec<Entry> = row.entries.extract_if(.., is_misplaced).collect();
+        for entry in misplaced
+            .iter()
+            .filter(|entry| entry.listing != Listing::Missing || entry.item.accepted)
         {
-            let entry = Entry::unlisted(own, row, index);
+            let other = &mut changes.get_mut(store, &entry.object)?.after;
+            other.remove_entry(&entry.item.id);
+            entry.remove_annotation(other);
+        }
+        if !misplaced.is_empty()
+            && row.entries.iter().all(|entry| entry.object != own.key())
+            && unlisted::denies(store, index, &own, row) != Some(false)
+        {
+            let entry = Entry::unlisted(&own, row, index);
             row.entries.extend(entry);
         }
     }
@@ -57,114 +76,52 @@ pub(super) fn move_entries<S: StoreView>(
     Ok(())
 }
 
-/// Lets policies of the workload take the place of each default-deny that selects it. Returns the names
-/// of the workloads that have got policies.
-fn adopt<S: StoreView>(
+/// Creates the policies that the workload lacks. They keep it as closed as it is, and for as long.
+fn create_policies<S: StoreView>(
     store: &S,
     index: &Index,
-    (subject, workload): (&PeerRef, &Workload),
+    subject: &PeerRef,
     changes: &mut Changes,
-) -> Result<BTreeSet<String>, S::Error> {
-    let pods = own_pods(store, index, (subject, workload))?;
-    let labels = translation::selector(&pods).0.labels;
-    let objects = store.objects().iter().map(|stored| &stored.object);
-    let mut others = default_deny::labels_of_workloads(objects, &workload.namespace);
-    others.extend(index.workload_labels(&workload.namespace).map(|(_, labels)| labels.clone()));
-    let mut adopted = BTreeSet::new();
-    for stored in default_deny::stored(store, &workload.namespace) {
-        let closing = changes.get(store, &stored.object.key()).unwrap_or(&stored.object).clone();
-        if !default_deny::selects(&closing, &labels) {
-            continue;
-        }
-        let changed =
-            default_deny::leaving_out(&closing, &BTreeSet::from([labels.clone()]), &others);
-        take_place(store, index, (subject, workload), &closing, changes)?;
-        adopted.insert(text::peer(subject));
-        // A selector can leave pods out only by one label, which other workloads may have too.
-        for (other, labels) in index.workload_labels(&workload.namespace) {
-            let is_opened =
-                default_deny::selects(&closing, labels) && !default_deny::selects(&changed, labels);
-            if is_opened && other != workload && !index.is_host_network(other) {
-                let peer = peer_of(other);
-                take_place(store, index, (&peer, other), &closing, changes)?;
-                adopted.insert(text::peer(&peer));
-            }
-        }
-        changes.set(store, changed);
-    }
-    Ok(adopted)
-}
-
-/// Gives the workload a policy that keeps it as closed as the default-deny `closing` does, and for as long.
-fn take_place<S: StoreView>(
-    store: &S,
-    index: &Index,
-    (subject, workload): (&PeerRef, &Workload),
-    closing: &Resource,
-    changes: &mut Changes,
+    plan: &mut Plan,
 ) -> Result<(), S::Error> {
-    let (Some(direction), Some(mode)) = (closing.direction(), closing.mode()) else {
+    let lacks = |direction: &Direction| {
+        own_policy::find(changes.objects(store), index, subject, *direction).is_none_or(|own| {
+            own.as_proposal().is_some() || own_policy::is_outdated(own, index, subject)
+        })
+    };
+    let missing: Vec<_> = DIRECTIONS.into_iter().filter(lacks).collect();
+    if missing.is_empty() {
         return Ok(());
+    }
+    let workload = workload_of(subject).ok_or_else(|| without_labels(subject))?;
+    let pods = match own_policy::selector(index, &workload) {
+        Some(pods) => Some(pods),
+        None => peer_selector(store, subject)?.map(|pods| translation::selector(&pods).0),
     };
-    let key = own_key(store, (subject, workload), direction);
-    let mut policy = if let Some(policy) = changes.get(store, &key) {
-        policy.clone()
-    } else {
-        let pods = own_pods(store, index, (subject, workload))?;
-        let mut policy = new_policy::for_workload(workload, Backend::Kubernetes, direction, pods);
-        let objects = store.objects().iter().map(|stored| &stored.object);
-        new_policy::Infrastructure::new(objects, index).add_to(&mut policy);
-        policy
-    };
-    if policy.mode() < Some(mode) {
-        policy = new_policy::in_mode(policy, mode);
-        for name in [REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION] {
-            policy.set_annotation(name, closing.annotation(name).map(str::to_owned));
+    let pods = pods.filter(|pods| !pods.is_empty()).ok_or_else(|| without_labels(subject))?;
+    let infrastructure = Infrastructure::new(store, index);
+    for direction in missing {
+        let mut policy = new_policy::for_workload(
+            &workload,
+            Backend::Kubernetes,
+            direction,
+            render::selector(&pods),
+        );
+        new_policy::avoid_stored_name(store, &workload, &mut policy);
+        infrastructure.add_to(&mut policy);
+        if default_deny::closes_pods_of(store, &policy) {
+            policy = default_deny::protecting(store, index, policy)?;
         }
+        let proposal = policy.key().counterpart();
+        if store.find(&proposal).is_some_and(has_nothing_to_review) {
+            changes.deleted.insert(proposal);
+        }
+        changes.set(store, policy);
     }
-    if store.find(&key.counterpart()).is_some_and(has_nothing_to_review) {
-        changes.deleted.insert(key.counterpart());
-    }
-    changes.set(store, policy);
+    plan.warnings.extend(own_policy::warn_of_shared_labels(store, index, &workload));
+    plan.follow_ups
+        .push(Level::Info.message(format!("{} now has policies of its own", text::peer(subject))));
     Ok(())
-}
-
-/// The selector of the workload's pods, which has at least one label.
-fn own_pods<S: StoreView>(
-    store: &S,
-    index: &Index,
-    (subject, workload): (&PeerRef, &Workload),
-) -> Result<LabelSelector, S::Error> {
-    let pods = match index.selector(workload) {
-        Some(selector) => Some(render::selector(&selector)),
-        None => peer_selector(store, subject)?,
-    };
-    let pods = pods.filter(|pods| !translation::selector(pods).0.labels.is_empty());
-    Ok(pods.ok_or_else(|| without_labels(subject))?)
-}
-
-fn peer_of(workload: &Workload) -> PeerRef {
-    PeerRef {
-        kind: Some(workload.kind.to_string()),
-        namespace: Some(workload.namespace.to_string()),
-        name: Some(workload.name.to_string()),
-        ..PeerRef::default()
-    }
-}
-
-/// The key of the workload's policy, which may not exist yet.
-fn own_key(
-    store: &impl StoreView,
-    (subject, workload): (&PeerRef, &Workload),
-    direction: Direction,
-) -> ResourceKey {
-    let mut objects = store.objects().iter().map(|stored| &stored.object);
-    let own = objects.find(|object| {
-        object.as_policy().is_some()
-            && object.direction() == Some(direction)
-            && is_for(object, subject)
-    });
-    own.map_or_else(|| new_policy::key_for(workload, direction), Resource::key)
 }
 
 /// Whether a proposal has only lookups and blocked attempts. Other rules stay in it, since nobody has

@@ -1,7 +1,7 @@
 //! Adds rules for uncovered items, violations and suggested port ranges.
 
 use ipnet::IpNet;
-use netenf_api::{Direction, PeerRef};
+use netenf_api::{Direction, PeerRef, UncoveredPeer};
 use netenf_learn::PeerKind;
 use netenf_learn::PeerType;
 use netenf_objects::Index;
@@ -17,13 +17,13 @@ use netenf_proposals::text::{
 };
 
 use crate::hops;
-use crate::identifier;
 use crate::message::{Level, RequestError};
 use crate::peer_selector::peer_selector;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
-use crate::table::{Entry, Listing};
+use crate::table::{Entry, Listing, workload_of};
 use crate::timing::date_new_rules;
+use crate::{identifier, own_policy};
 
 /// Private, shared, loopback and link-local ranges, which [`AllowBy::Any`] leaves out.
 const NOT_EXTERNAL: [&str; 9] = [
@@ -73,7 +73,7 @@ impl<S: StoreView> RuleWriter<'_, S> {
         plan: &mut Plan,
     ) -> Result<(), S::Error> {
         if entry.listing == Listing::Missing {
-            object.uncovered_mut().push(entry.item.clone());
+            object.uncovered_mut().push(UncoveredPeer { accepted: false, ..entry.item.clone() });
         } else if !identifier::is_listed(object, &entry.item.id) {
             // The rule for an earlier entry covers it.
             return Ok(());
@@ -103,8 +103,8 @@ impl<S: StoreView> RuleWriter<'_, S> {
         plan: &mut Plan,
     ) -> Result<lifecycle::Allowed, S::Error> {
         let Self { store, index, by } = *self;
-        let mut allowed =
-            lifecycle::allow(object, id, &scope(store, object, id, by)?).map_err(|refusal| {
+        let mut allowed = lifecycle::allow(object, id, &scope(store, index, object, id, by)?)
+            .map_err(|refusal| {
                 let mut error = with_next_step(refusal, object, id, by);
                 if !shown.starts_with(id) {
                     error.message = error.message.replace(id, shown);
@@ -175,6 +175,7 @@ fn with_next_step(refusal: Refusal, object: &Resource, id: &str, by: AllowBy<'_>
 /// How wide the rule for an ID is.
 fn scope<S: StoreView>(
     store: &S,
+    index: &Index,
     object: &Resource,
     id: &str,
     by: AllowBy<'_>,
@@ -215,7 +216,12 @@ fn scope<S: StoreView>(
             AllowScope::Addresses
         }
         (AllowBy::Peer | AllowBy::Narrowest, _) => {
-            let selector = peer(object, id).map_or(Ok(None), |peer| peer_selector(store, peer))?;
+            let peer = peer(object, id);
+            let job = peer.and_then(workload_of).filter(netenf_learn::Workload::is_short_lived);
+            let selector = match job.and_then(|job| own_policy::selector(index, &job)) {
+                Some(pods) => Some(render::selector(&pods)),
+                None => peer.map_or(Ok(None), |peer| peer_selector(store, peer))?,
+            };
             AllowScope::Peer { selector }
         }
     })

@@ -2,25 +2,27 @@
 
 use std::collections::BTreeSet;
 
-use netenf_analysis::preflight::enforcer_of;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{Backend, Direction};
+use netenf_api::Backend;
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
-use netenf_objects::{Enforcer, Index};
+use netenf_objects::Index;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::Subcommand;
-use netenf_proposals::{advice, render};
 
 use crate::message::{Level, RequestError, UserMessage};
-use crate::new_policy;
+use crate::new_policy::{self, closing_policy, directions};
+use crate::own_policy;
 use crate::store_view::StoreView;
 
 /// What a namespace lacks before all of its directions can be closed.
 pub(super) struct MissingPolicies {
     /// Policies in monitor mode that allow only what each pod needs.
     pub(super) policies: Vec<Resource>,
+    /// The bare pods and the workloads without labels. Only a default-deny closes them.
+    pub(super) without_policy: BTreeSet<String>,
     /// What stays open all the same.
     pub(super) warnings: Vec<UserMessage>,
     pub(super) backend: Backend,
@@ -41,31 +43,28 @@ impl MissingPolicies {
                 let hint = advice![Subcommand::Learn, " shows whether flows arrive"];
                 RequestError::new("nothing was learned yet, in any namespace", hint)
             })?;
-        let directions: &[Direction] = match backend {
-            Backend::Kubernetes => &[Direction::Egress, Direction::Ingress],
-            Backend::Istio => &[Direction::Ingress],
-        };
-        let names: BTreeSet<String> = own.iter().map(|object| object.key().name).collect();
-        let targets: BTreeSet<_> = own
-            .iter()
-            .filter_map(|object| {
-                Some((
-                    object.target_ref()?.workload_kind(),
-                    &*object.target_ref()?.name,
-                    object.direction()?,
-                ))
-            })
-            .collect();
-        let ignored = own.iter().filter(|object| object.is_ignored());
+        let ignored = own.iter().filter(|object| {
+            object.is_ignored() && !crate::default_deny::closes_pods_of(store, object)
+        });
         let mut open: BTreeSet<String> =
             ignored.map(|object| format!("{} (ignored)", object.key().name)).collect();
-        let infrastructure = new_policy::Infrastructure::new(objects(), index);
-        let mut policies = Vec::new();
+        let infrastructure = new_policy::Infrastructure::new(store, index);
+        let (mut policies, mut without_policy) = (Vec::new(), BTreeSet::new());
         for workload in &workloads {
-            for &direction in directions {
-                if targets.contains(&(&*workload.kind, &*workload.name, direction))
-                    || names.contains(&new_policy::key_for(workload, direction).name)
+            for &direction in directions(backend) {
+                let key = new_policy::key_for(workload, direction);
+                let known = own.iter().copied().chain(&policies);
+                if store.find(&key).or(store.find(&key.counterpart())).is_some()
+                    || own_policy::find(known, index, &own_policy::peer_of(workload), direction)
+                        .is_some()
                 {
+                    continue;
+                }
+                // Most bare pods are for debugging. One gets policies with its first allowed connection.
+                let pods =
+                    own_policy::selector(index, workload).filter(|_| &*workload.kind != "Pod");
+                if pods.is_none() && !index.is_host_network(workload) {
+                    without_policy.insert(qualified_name(workload));
                     continue;
                 }
                 match closing_policy(index, workload, backend, direction) {
@@ -87,7 +86,7 @@ impl MissingPolicies {
         if backend == Backend::Istio {
             warnings.push(limits_of_istio(&own));
         }
-        Ok(Self { policies, warnings, backend })
+        Ok(Self { policies, without_policy, warnings, backend })
     }
 }
 
@@ -114,7 +113,7 @@ fn limits_of_istio(objects: &[&Resource]) -> UserMessage {
     ])
 }
 
-/// The workloads of the namespace that have pods or will get some. Fails if there are none.
+/// The workloads of the namespace. Fails if there are none.
 fn workloads(
     store: &impl StoreView,
     index: &Index,
@@ -122,9 +121,7 @@ fn workloads(
 ) -> Result<Vec<Workload>, RequestError> {
     let name = namespace.into();
     let all = index.workload_labels(&name).map(|(workload, _)| workload.clone());
-    let is_finished =
-        |workload: &Workload| index.endpoints_of(workload).is_none_or(|pods| pods.is_empty());
-    let workloads: Vec<_> = all.filter(|workload| !is_finished(workload)).collect();
+    let workloads: Vec<_> = all.collect();
     if !workloads.is_empty() {
         return Ok(workloads);
     }
@@ -134,28 +131,4 @@ fn workloads(
         "check the name, and give the cluster's objects with --cluster-state"
     };
     Err(RequestError::new(format!("no workload of namespace {namespace} is known"), hint))
-}
-
-/// A policy without rules, or why none can close this direction.
-fn closing_policy(
-    index: &Index,
-    workload: &Workload,
-    backend: Backend,
-    direction: Direction,
-) -> Result<Resource, &'static str> {
-    if index.is_host_network(workload) {
-        return Err("on the host's network");
-    }
-    // Most of these are for debugging, and would delay the namespace by a whole window.
-    if &*workload.kind == "Pod" {
-        return Err("no controller");
-    }
-    let selector = index.selector(workload).filter(|selector| !selector.is_empty());
-    let selector = render::selector(&selector.ok_or("no label selects its pods")?);
-    let policy = new_policy::for_workload(workload, backend, direction, selector);
-    let enforcer = enforcer_of(index, &policy, Enforcer::Unknown);
-    if backend == Backend::Istio && matches!(enforcer, Enforcer::Absent { .. }) {
-        return Err("outside the mesh");
-    }
-    Ok(policy)
 }

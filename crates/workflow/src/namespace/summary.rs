@@ -10,10 +10,14 @@ use netenf_learn::mesh::{Tunnel, parse_service_account};
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Endpoint, Policy, Protocol, Transport};
+use netenf_objects::index::ServedPort;
+use netenf_policy::{Endpoint, Peer, Policy, Protocol, Transport};
 use netenf_proposals::lifecycle::Resource;
 
 use crate::message::{Level, UserMessage};
+use crate::own_policy::warn_of_shared_labels;
+use crate::store_view::StoreView;
+use crate::table::Connection;
 
 /// The most names in one line.
 const MAX_NAMED: usize = 20;
@@ -26,16 +30,25 @@ struct Server {
 }
 
 /// One warning for each kind of finding in the `policies` of a namespace.
-pub(super) fn warnings(index: &Index, policies: &[&Resource]) -> Vec<UserMessage> {
+pub(super) fn warnings(
+    index: &Index,
+    policies: &[&Resource],
+    undecided: &[Connection],
+) -> Vec<UserMessage> {
     let servers: Vec<_> = policies.iter().filter_map(|policy| Server::of(index, policy)).collect();
     let names = |is_named: &dyn Fn(&Server) -> bool| -> BTreeSet<String> {
         let named = servers.iter().filter(|server| is_named(server));
         named.map(|server| qualified_name(&server.workload)).collect()
     };
+    let mut closed: BTreeSet<_> =
+        servers.iter().flat_map(|server| server.closed_ports(index, &servers)).collect();
+    for question in undecided {
+        closed.remove(&format!("{} {}", question.server(), question.ports()));
+    }
     let findings = [
         (
-            "these have a Service but no rule for a client, so protect mode closes them to everyone",
-            names(&|server| server.has_closed_service(index, &servers)),
+            "these Service ports have no rule for a client, so protect mode closes them to everyone",
+            closed,
         ),
         (
             "a rule for a service account admits all of its workloads",
@@ -51,6 +64,17 @@ pub(super) fn warnings(index: &Index, policies: &[&Resource]) -> Vec<UserMessage
     lines.map(|line| Level::Warning.message(line)).collect()
 }
 
+/// Warns of the `new` policies whose labels are also those of other workloads.
+pub(super) fn shared_labels(
+    store: &impl StoreView,
+    index: &Index,
+    new: &[Resource],
+) -> Vec<UserMessage> {
+    let workloads: BTreeSet<_> =
+        new.iter().filter_map(|policy| workload_of(&subject(policy))).collect();
+    workloads.iter().filter_map(|workload| warn_of_shared_labels(store, index, workload)).collect()
+}
+
 impl Server {
     fn of(index: &Index, object: &Resource) -> Option<Self> {
         if object.direction() != Some(Direction::Ingress) {
@@ -61,19 +85,41 @@ impl Server {
         Some(Self { workload, pod, policy: object.translate()?.0 })
     }
 
-    /// Policies add up, so those of the `neighbors` and of the cluster count too.
-    fn has_closed_service(&self, index: &Index, neighbors: &[Self]) -> bool {
-        let Some(pod) = self.pod.as_pod() else { return false };
-        let opens = |other: &Policy| {
-            other.tier.layer == self.policy.tier.layer
-                && !other.is_staged
-                && other.selects(&self.pod)
-                && admits_clients(other)
+    /// Policies add up, so those of the `neighbors` and of the cluster count too. Replicas are clients
+    /// only of a headless Service.
+    fn closed_ports(&self, index: &Index, neighbors: &[Self]) -> Vec<String> {
+        let Some(pod) = self.pod.as_pod().filter(|_| !self.workload.is_short_lived()) else {
+            return Vec::new();
         };
-        !admits_clients(&self.policy)
-            && index.services_of(&pod.namespace, &pod.labels).next().is_some()
-            && !neighbors.iter().any(|neighbor| opens(&neighbor.policy))
-            && !index.policies().any(|other| opens(other))
+        let is_replica = |peer: &Peer| matches!(peer, Peer::Pods(set) if set.pods == self.policy.subject.pods && set.only_namespace() == Some(&pod.namespace));
+        let mut closed = Vec::new();
+        for ServedPort { protocol, target: port, is_headless, .. } in
+            index.served_ports(&self.workload)
+        {
+            let (layer, transport) = (self.policy.tier.layer, Transport::Port(protocol, port));
+            let others = neighbors
+                .iter()
+                .map(|neighbor| &neighbor.policy)
+                .chain(index.policies().map(|other| &**other));
+            let own = [&self.policy].into_iter().chain(others).filter(|other| {
+                other.tier.layer == layer
+                    && !other.is_staged
+                    && other.selects(&self.pod)
+                    && admits_clients(other)
+            });
+            let is_open = own.flat_map(|other| other.ingress.iter().flatten()).any(|rule| {
+                rule.transports(&pod.ports).contains(transport)
+                    && (is_headless || !rule.peers.iter().all(is_replica))
+            });
+            if !is_open && layer.restricts(transport) {
+                closed.push(format!(
+                    "{} {port}/{}",
+                    qualified_name(&self.workload),
+                    protocol.name()
+                ));
+            }
+        }
+        closed
     }
 
     fn admits_tunnel(&self, index: &Index) -> bool {

@@ -13,6 +13,8 @@ use netenf_policy::{Endpoint, Labels, Peer, Selector, Transport};
 use netenf_proposals::lifecycle::{self, Resource};
 use netenf_proposals::render;
 
+use crate::store_view::StoreView;
+
 /// Adds these rules to policies that have no proposal.
 pub(crate) struct Infrastructure<'a> {
     index: &'a Index,
@@ -20,9 +22,17 @@ pub(crate) struct Infrastructure<'a> {
 }
 
 impl<'a> Infrastructure<'a> {
-    /// Finds the DNS among the stored `objects`, or else in the `index`.
-    pub(crate) fn new<'b>(objects: impl Iterator<Item = &'b Resource>, index: &'a Index) -> Self {
-        Self { index, lookups: dns_rules(objects, index) }
+    /// Finds the DNS among the stored objects, or else in the `index`.
+    pub(crate) fn new(store: &impl StoreView, index: &'a Index) -> Self {
+        let objects = store.objects().iter().map(|stored| &stored.object);
+        Self {
+            index,
+            lookups: dns_rules(
+                objects,
+                index,
+                store.writes_manifests().then(cluster_dns::most_usual_selector),
+            ),
+        }
     }
 
     /// Adds the missing rules to the policy of a workload, or to that for future workloads.
@@ -106,8 +116,13 @@ fn server_rule(server: &Workload, labels: Labels, port: u16) -> RuleEvidence {
 }
 
 /// The rules for the cluster's DNS: those that learning has written, which include caches on the
-/// nodes, or else those for its pods, or else those in a manifest.
-fn dns_rules<'a>(objects: impl Iterator<Item = &'a Resource>, index: &Index) -> Vec<RuleEvidence> {
+/// nodes, or else those for its pods, or else those in a manifest. A repository may show none
+/// of these, and then the `assumed` pods count.
+fn dns_rules<'a>(
+    objects: impl Iterator<Item = &'a Resource>,
+    index: &Index,
+    assumed: Option<Selector>,
+) -> Vec<RuleEvidence> {
     let rule = |peer: PeerRef, selector, protocol, port| RuleEvidence {
         selector,
         ..RuleEvidence::new(peer, port, protocol, Provenance::Infrastructure)
@@ -127,7 +142,7 @@ fn dns_rules<'a>(objects: impl Iterator<Item = &'a Resource>, index: &Index) -> 
     }
     let (namespace, pods, port) = if let Some(dns) = index.dns() {
         (dns.namespace.to_string(), dns.selector, dns.port)
-    } else if let Some(pods) = egress.into_iter().find_map(written_dns_pods) {
+    } else if let Some(pods) = egress.into_iter().find_map(written_dns_pods).or(assumed) {
         (cluster_dns::NAMESPACE.to_owned(), pods, cluster_dns::PORT)
     } else {
         return Vec::new();

@@ -7,6 +7,7 @@ use netenf_proposals::connection::{
     ConnectionGroup, End, Opening, group_by_connection, join_outside_clients,
 };
 use netenf_proposals::lifecycle::ResourceKey;
+use netenf_proposals::text::label_change;
 
 use super::{Entry, Listing, Row};
 
@@ -19,8 +20,8 @@ pub struct Connection(ConnectionGroup<Row>);
 
 impl Connection {
     /// Joins the rows that are one question, sorted by the names of their ends.
-    pub(super) fn of_rows<'a>(rows: impl Iterator<Item = &'a Row>) -> Vec<Self> {
-        let keyed = rows.map(|row| (row.key(), row.clone()));
+    pub(super) fn of_rows(rows: impl Iterator<Item = Row>) -> Vec<Self> {
+        let keyed = rows.map(|row| (row.key(), row));
         let (joined, others): (Vec<_>, Vec<_>) = keyed.partition(|(_, row)| row.may_be_joined());
         let groups = group_by_connection(join_outside_clients(joined).into_iter().chain(others));
         let mut all: Vec<_> = groups.into_iter().map(Self).collect();
@@ -33,6 +34,27 @@ impl Connection {
             }
         }
         all
+    }
+
+    /// One question about all `rows` of a client that no rule can select.
+    pub(super) fn of_unlabeled(mut rows: Vec<Row>) -> Self {
+        let key = rows[0].key();
+        let advice = format!("{}. To keep it blocked", label_change(&rows[0].client));
+        for entry in rows.iter_mut().flat_map(|row| &mut row.entries) {
+            entry.opening = Opening::Impossible(advice.clone());
+        }
+        let others =
+            rows[1..].iter().map(|row| format!("{} {}", row.key().server, row.key().port_name()));
+        Self(ConnectionGroup {
+            id: if rows.len() == 1 { key.id() } else { key.client_id() },
+            client: key.client.to_string(),
+            server: key.server.to_string(),
+            ports: vec![list_some(
+                [key.port_name()].into_iter().chain(others).collect::<Vec<_>>(),
+                10,
+            )],
+            members: rows,
+        })
     }
 
     /// Whether `text` has the form of its ID, and not of that of a violation or an uncovered item.
@@ -73,7 +95,7 @@ impl Connection {
     /// Why it is known.
     pub fn evidence(&self) -> String {
         let times = pluralize(usize::try_from(self.count()).unwrap_or(usize::MAX), "time");
-        let declared = self.0.members.iter().find_map(|row| row.declared_in.as_ref());
+        let declared = self.0.members.iter().find_map(|row| row.origin.as_ref());
         let seen = match (self.was_blocked(), self.count()) {
             (true, _) => format!("blocked {times}"),
             (false, 0) => "not seen yet".to_owned(),
@@ -83,11 +105,14 @@ impl Connection {
             (false, _) => format!("seen {times}"),
         };
         let is_guessed = matches!(&self.0.members[..], [row] if !row.known_peers.is_empty());
-        let seen =
-            if is_guessed { format!("{seen}, but the source hides the address") } else { seen };
+        let seen = if is_guessed {
+            format!("{seen}, but the source hides the address, so there may be others")
+        } else {
+            seen
+        };
         let clients = list_some(self.joined_clients().iter().map(End::to_string), 3);
         let seen = if clients.is_empty() { seen } else { format!("{seen}, from {clients}") };
-        declared.map_or_else(|| seen.clone(), |place| format!("{seen}; declared in {place}"))
+        declared.map_or_else(|| seen.clone(), |origin| format!("{seen}; {origin}"))
     }
 
     /// The proposals and policies that deny it, each with the ID of its violation or uncovered item.
@@ -134,7 +159,10 @@ impl Connection {
     }
 
     fn joined_clients(&self) -> Vec<End> {
-        if self.0.is_scan() || self.0.members.len() == 1 {
+        if self.0.is_scan()
+            || self.0.members.len() == 1
+            || self.0.members[0].client.namespace.is_some()
+        {
             return Vec::new();
         }
         let clients = self.0.members.iter().map(|row| End::client(&row.client));

@@ -7,10 +7,10 @@ use netenf_api::{Mode, Violation, WorkloadNetworkPolicy};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_objects::Index;
 use netenf_proposals::connection::{ConnectionKey, End, KeptBlocked};
+use netenf_proposals::default_deny::is_default_deny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::merge::replace_named_addresses;
 
-use crate::default_deny::is_default_deny;
 use crate::timing::is_before_its_rule;
 
 /// The connections among which cut violations are found.

@@ -8,13 +8,15 @@ use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_objects::Index;
 use netenf_policy::ExtendedTarget;
 use netenf_proposals::backend::extended;
-use netenf_proposals::connection::{Opening, is_meant_to_pass};
+use netenf_proposals::connection::{ConnectionKey, KeptBlocked, Opening, is_meant_to_pass};
 use netenf_proposals::lifecycle::peer::{address_blocks, violation_peer};
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
 use netenf_proposals::render;
 use netenf_proposals::text::NextStep;
 
 use super::Row;
+use crate::own_policy;
+use crate::peer_selector::is_for;
 
 /// One end of a call.
 #[derive(Debug, Clone, PartialEq)]
@@ -31,6 +33,8 @@ pub(crate) struct Entry {
     pub(crate) was_dropped: bool,
     /// Whether it was dropped although a rule is meant to allow it.
     pub(super) may_be_outage: bool,
+    /// The call, if the object is for another workload. Its status then cannot hold a decision.
+    pub(crate) foreign: Option<ConnectionKey>,
 }
 
 /// Where the status of an object has a call.
@@ -56,6 +60,7 @@ impl Entry {
             takes_networks,
             was_dropped: false,
             may_be_outage: false,
+            foreign: None,
         }
     }
 
@@ -81,13 +86,26 @@ impl Entry {
 
     /// The entry of an object that denies `call` and does not list it.
     pub(crate) fn unlisted(object: &Resource, row: &Row, index: &Index) -> Option<Self> {
-        let (_, peer) = row.subject_and_peer(object.direction()?);
+        let (subject, peer) = row.subject_and_peer(object.direction()?);
         let mut item = new_item(row.key().id(), peer, (row.protocol, row.port), index);
         if object.backend() == Backend::Istio && item.peer.identity.is_none() {
             let identity = workload_of(peer).and_then(|workload| index.mesh_identity(&workload));
             item.peer.identity = identity.map(|identity| identity.to_string());
         }
-        Some(Self::of_item(object, item, Listing::Missing))
+        let foreign = (!is_for(object, subject)).then(|| row.key());
+        item.accepted = foreign
+            .as_ref()
+            .is_some_and(|key| KeptBlocked::annotated(object).contains_key(&key.to_string()));
+        Some(Self { foreign, ..Self::of_item(object, item, Listing::Missing) })
+    }
+
+    /// Removes the decision that an annotation of its `object` has about it.
+    pub(crate) fn remove_annotation(&self, object: &mut Resource) {
+        if let Some(connection) =
+            &self.foreign.clone().or_else(|| ConnectionKey::of_item(object, &self.item))
+        {
+            KeptBlocked::annotate(object, connection, None);
+        }
     }
 
     pub(super) fn is_unanswered(&self) -> bool {
@@ -102,7 +120,7 @@ fn new_item(
     (protocol, port): (Protocol, Option<u16>),
     index: &Index,
 ) -> UncoveredPeer {
-    let selector = workload_of(peer).and_then(|workload| index.selector(&workload));
+    let selector = workload_of(peer).and_then(|workload| own_policy::selector(index, &workload));
     let needs_entity = address_blocks(peer).is_empty()
         || index.address_matching().is_some_and(|matching| !matching.nodes);
     let target = extended::for_peer(peer, None).into_iter().find(|target| {
@@ -120,7 +138,7 @@ fn new_item(
         id,
         peer: peer.clone(),
         port,
-        selector: selector.filter(|labels| !labels.is_empty()).as_ref().map(render::selector),
+        selector: selector.as_ref().map(render::selector),
         extended_peer: target.as_ref().map(extended::render_peer),
         protocol,
         reason,

@@ -1,21 +1,14 @@
 //! The ends of recorded and declared calls, in the form in which objects store peers.
 
-use netenf_analysis::fit;
 use netenf_analysis::preflight::{Certainty, DeclaredConnection, peer_of_pattern};
 use netenf_analysis::recorded_traffic::{RecordedTraffic, peer_selector};
-use netenf_api::{Direction, PeerRef, UncoveredPeer, UncoveredReason};
+use netenf_api::{Direction, UncoveredPeer, UncoveredReason};
+use netenf_learn::ClusterLookup as _;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::peer::has_pods;
 use netenf_proposals::render;
 
-use super::Row;
-
-/// The workload at an end, if policies of this cluster can select its pods.
-pub fn workload_of(peer: &PeerRef) -> Option<Workload> {
-    fit::workload_of(peer).filter(|_| has_pods(peer))
-}
+use super::{Row, workload_of};
 
 pub(super) fn recorded_row(edge: &ObservedEdge) -> Row {
     let [client, server] = [&edge.source, &edge.destination].map(|end| render::peer(&end.peer));
@@ -30,13 +23,20 @@ pub(super) fn declared_row(declared: &DeclaredConnection, index: &Index) -> Opti
     Some(Row::new([client, server], render::protocol(protocol), Some(port)))
 }
 
+/// Says where a connection is declared.
+pub(super) fn origin(declared: &DeclaredConnection) -> String {
+    let verb =
+        if declared.certainty == Certainty::Guessed { "guessed from" } else { "declared in" };
+    format!("{verb} {}", declared.place)
+}
+
 /// The declared calls with an end that is no pod, except those that are only possible.
 pub(super) fn certain_rows(traffic: &RecordedTraffic) -> Vec<Row> {
     let certain =
         traffic.declared.iter().filter(|declared| declared.certainty > Certainty::Possible);
     let rows = certain.filter_map(|declared| {
         let row = declared_row(declared, &traffic.index)?;
-        Some(Row { declared_in: Some(declared.place.clone()), ..row })
+        Some(Row { origin: Some(origin(declared)), ..row })
     });
     rows.filter(|row| row.client.namespace.is_none() || row.server.namespace.is_none()).collect()
 }

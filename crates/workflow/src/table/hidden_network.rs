@@ -53,7 +53,7 @@ pub(super) fn join_declared<'a>(
                 continue;
             }
             known.entries.clear();
-            row.declared_in = row.declared_in.or(other.declared_in.clone());
+            row.origin = row.origin.or(other.origin.clone());
             row.entries.extend(Entry::unlisted(object, other, &traffic.index));
         }
         use_known_peers(&mut row);

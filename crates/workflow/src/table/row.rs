@@ -18,8 +18,8 @@ pub(crate) struct Row {
     pub(crate) port: Option<u16>,
     /// The verdicts of the policies that deny it, with their evidence.
     pub(crate) entries: Vec<Entry>,
-    /// The object and the field that declare it.
-    pub(super) declared_in: Option<String>,
+    /// Why it is expected, as the end of a sentence.
+    pub(super) origin: Option<String>,
     /// The names of the peers that are known behind a hidden network.
     pub(super) known_peers: BTreeSet<String>,
 }
@@ -37,7 +37,7 @@ impl Row {
             protocol,
             port,
             entries: Vec::new(),
-            declared_in: None,
+            origin: None,
             known_peers: BTreeSet::new(),
         }
     }

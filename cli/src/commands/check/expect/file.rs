@@ -57,7 +57,7 @@ pub(super) fn read(input: Input) -> Result<Vec<Entry>, CommandError> {
         CommandError::failed(format!("{name}:{line}: the text is not UTF-8"))
             .with_hint("save the file as UTF-8")
     })?;
-    let options = serde_saphyr::options! { with_snippet: false };
+    let options = netenf_objects::object::yaml_options(text);
     let file: Option<File> =
         serde_saphyr::from_str_with_options(text, options).map_err(|error| {
             let line = error.location().map_or(1, |location| location.line());

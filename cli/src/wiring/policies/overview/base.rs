@@ -7,8 +7,8 @@ use netenf_loader::object_source::{generator_of_policies, is_release, origin};
 use netenf_objects::Object;
 use netenf_objects::object::PolicyDocument;
 use netenf_objects::translation::UnsupportedPolicy;
-use netenf_overview::Changes;
 use netenf_overview::draft::compare_versions;
+use netenf_overview::{Changes, ObjectName};
 use netenf_policy::PolicyObject;
 use serde_json::Value;
 
@@ -50,6 +50,13 @@ impl Inventory {
         let edited: BTreeSet<_> = names.filter(is_edited).cloned().collect();
         base.evaluate(&base.policies(), |before| {
             self.evaluate(&self.policies(), |after| compare_versions([before, after], &edited))
+        })
+    }
+
+    /// The policies of the files, each with its file if that is known.
+    pub(crate) fn policy_files(&self) -> impl Iterator<Item = (ObjectName, Option<String>)> {
+        self.given.iter().map(|object| {
+            (object.into(), self.files.get(object).and_then(|source| source.file.clone()))
         })
     }
 

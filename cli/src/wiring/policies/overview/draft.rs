@@ -43,7 +43,7 @@ pub(crate) struct Draft {
     /// File or folder with policies or other objects to try; each replaces the one of its name, and - is
     /// standard input (repeatable)
     #[arg(long, value_name = "PLACE")]
-    draft: Vec<PathBuf>,
+    pub(crate) draft: Vec<PathBuf>,
     /// Policy to try deleting, such as networkpolicy/db or shop/cnp/web (repeatable)
     #[arg(long, value_name = "[NAMESPACE/]KIND/NAME")]
     delete: Vec<String>,

@@ -98,7 +98,6 @@ fn answer(mut client: &TcpStream, mut file: PathBuf) -> Option<String> {
 #[rstest]
 #[case::flux([SOURCE, FLUX].concat())]
 #[case::argo(ARGO.to_owned())]
-#[case::with_a_post_renderer([SOURCE, &FLUX.replace("values:", "postRenderers: [{kustomize: {}}], values:")].concat())]
 #[ignore = "needs kubectl and Helm; `make test-all` runs it"]
 fn a_pinned_chart_is_fetched_once_and_only_with_the_flag(#[case] files: String) {
     let (mut server, environment) = Server::start(&files);
@@ -139,4 +138,15 @@ fn a_chart_that_is_not_fetched_is_named_and_the_rest_is_judged(
         "{run}"
     );
     assert!(!run.to_string().contains("hunter2"), "{run}");
+}
+
+#[rstest]
+#[case::a_post_renderer("values:", "postRenderers: [{kustomize: {}}], values:", "unknown: ")]
+#[case::its_own_file("chart: shop,", "chart: shop, valuesFiles: [prod.yaml],", "unknown: ")]
+#[case::a_failure("values:", "releaseName: _, values:", "not rendered: the chart of shop")]
+#[ignore = "needs kubectl and Helm; `make test-all` runs it"]
+fn a_fetched_chart_says_what_it_lacks(#[case] old: &str, #[case] new: &str, #[case] note: &str) {
+    let (_server, environment) = Server::start(&[SOURCE, FLUX].concat().replace(old, new));
+    let run = render(&environment, &["-f=repo", "--fetch-charts"]);
+    assert!(run.stdout.contains(note) && !run.stdout.contains("protected"), "{run}");
 }

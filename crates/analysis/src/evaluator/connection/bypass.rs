@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_api::metadata::default_deny_of;
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_objects::translation::STRICT;
@@ -61,7 +62,9 @@ pub fn still_isolated(
     ending: &[Arc<Policy>],
     staying: &[Arc<Policy>],
 ) -> BTreeMap<PolicyObject, PolicyObject> {
-    let own: BTreeSet<_> = ending.iter().map(|policy| &policy.object).collect();
+    // Our default-deny leaves these pods out.
+    let closing = staying.iter().filter(|policy| default_deny_of(&policy.object.name).is_some());
+    let own: BTreeSet<_> = ending.iter().chain(closing).map(|policy| &policy.object).collect();
     let mut others = BTreeMap::<Option<Arc<str>>, Vec<_>>::new();
     for other in index.policies_with(ending.iter().chain(staying)) {
         if (other.tier.isolates() || other.tier == STRICT)
@@ -71,7 +74,9 @@ pub fn still_isolated(
             others.entry(other.subject.only_namespace().map(Arc::from)).or_default().push(other);
         }
     }
-    let found = ending.iter().filter_map(|policy| {
+    let of_workloads =
+        ending.iter().filter(|policy| default_deny_of(&policy.object.name).is_none());
+    let found = of_workloads.filter_map(|policy| {
         let namespace = policy.object.namespace.clone()?;
         let workloads = index.selected_by(&namespace, &policy.subject.pods);
         let mut pods: Vec<_> =

@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use netenf_learn::PolicyRef;
 use netenf_learn::proposal::{Denial, LearningResult, ObservedEdge};
+use netenf_learn::{DenialKind, PolicyRef};
 use netenf_objects::Index;
 use netenf_policy::{DecisionReason, Direction, RuleId};
 
@@ -45,7 +45,9 @@ impl Monitor {
             return comparison;
         }
         let mut evaluator = TrafficEvaluator::resume(self, index, cache);
-        for denial in &learned.denials {
+        for denial in
+            learned.denials.iter().filter(|denial| denial.kind != Some(DenialKind::Unknown))
+        {
             let Some(edge) = attempted(index, denial) else { continue };
             if evaluator.denial_in_force(&edge, &sides(denial.direction)).is_none() {
                 comparison.only_reported.push(edge);

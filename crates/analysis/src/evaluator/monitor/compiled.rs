@@ -9,6 +9,7 @@ use ipnet::IpNet;
 use netenf_objects::index::{Index, Revision};
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::{Engine, Policy, PolicyObject};
+use netenf_proposals::default_deny::limit_to_other_pods;
 
 use super::{MonitoredPolicy, models};
 
@@ -61,7 +62,19 @@ impl Monitor {
     /// Applies what changed in `monitored` and in the policies of the cluster. `index` must be the
     /// same in each call. If it is a lock guard, it is released before anything is compiled.
     pub fn update(&mut self, index: impl Deref<Target = Index>, monitored: &[MonitoredPolicy]) {
-        let before = mem::replace(&mut self.monitored, monitored.into());
+        let mut by_namespace = BTreeMap::<&str, Vec<_>>::new();
+        for policy in monitored {
+            by_namespace.entry(&policy.namespace).or_default().push(&policy.model);
+        }
+        let limited = monitored.iter().cloned().map(|mut policy| {
+            limit_to_other_pods(
+                &mut policy.model,
+                by_namespace[&*policy.namespace].iter().copied(),
+            );
+            policy
+        });
+        let monitored: &Arc<[MonitoredPolicy]> = &limited.collect();
+        let before = mem::replace(&mut self.monitored, Arc::clone(monitored));
         // After a panic below, the next call starts from the first revision.
         let (since, revision) = (mem::take(&mut self.revision), index.revision());
         let changes = index.policy_changes(since, models(&before), models(monitored));

@@ -13,7 +13,7 @@ use netenf_policy::{
 const MAX_EXAMPLES: usize = 256;
 
 /// The name of an example's namespace, account or label value, where a peer leaves it open.
-const ANY: &str = "example";
+pub(crate) const ANY: &str = "example";
 
 /// The policies of one pod in one direction, before and after a change.
 pub struct PolicyChange<'a> {
@@ -94,6 +94,15 @@ pub fn subjects_of(index: &Index, policy: &Policy) -> Vec<Endpoint> {
         .chain(policy.condition.as_deref().cloned());
     let pods = examples(index, &Condition::All(parts.collect()), any_pod(index));
     pods.into_iter().map(Endpoint::Pod).filter(|pod| policy.selects(pod)).collect()
+}
+
+/// Pods that have only what the accepting rules of a policy ask of their peers.
+pub(crate) fn allowed_pods(index: &Index, policy: &Policy) -> Vec<PodEndpoint> {
+    let rules =
+        Direction::BOTH.into_iter().filter_map(|direction| policy.rules(direction)).flatten();
+    let peers = rules.filter(|rule| rule.action == Action::Accept).flat_map(|rule| &rule.peers);
+    let conditions = peers.filter_map(Peer::to_pod_condition);
+    conditions.flat_map(|condition| examples(index, &condition, any_pod(index))).collect()
 }
 
 /// Variants of `pod` with the properties that a condition mentions. They need not meet it.

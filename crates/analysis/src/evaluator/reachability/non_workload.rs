@@ -155,11 +155,14 @@ impl Reachability {
         named.collect()
     }
 
-    /// Each name or pattern in the egress rules of `clients`, with a name that it matches.
-    pub(crate) fn named_servers(&self, clients: &[Endpoint]) -> Vec<(String, DomainName)> {
+    /// Each name or pattern in the egress rules of `clients` and in `patterns`, with a name that it matches.
+    pub(crate) fn named_servers(
+        &self,
+        clients: &[Endpoint],
+        mut patterns: BTreeSet<DomainPattern>,
+    ) -> Vec<(String, DomainName)> {
         let classes = self.equivalence_classes(clients);
-        let patterns: BTreeSet<_> =
-            self.peers(Direction::Egress, &classes).flat_map(Peer::listed_names).collect();
+        patterns.extend(self.peers(Direction::Egress, &classes).flat_map(Peer::listed_names));
         let named = patterns
             .iter()
             .filter_map(|pattern| Some((pattern.to_string(), any_name(pattern, &patterns)?)));

@@ -247,11 +247,11 @@ fn has_no_answer_without_endpoints() {
     &["Deployment web app=web", "pod db app=db", CLOSED],
     &["web > 0.0.0.0/0: all", "db > web: all", "db > 0.0.0.0/0: all", "0.0.0.0/0 > web: all"],
 )]
-#[case::finished_pods_are_not_there(
+#[case::a_finished_job_has_its_labels_and_no_address(
     &["pod run app=job of=Job/run phase=Succeeded at=10.0.0.1", "pod db app=db at=10.0.0.2",
       "policy x {podSelector: {matchLabels: {app: db}}, policyTypes: [Ingress, Egress], \
        ingress: [{from: [{podSelector: {matchLabels: {app: job}}}]}], egress: [{to: [{ipBlock: {cidr: 10.0.0.1/32}}]}]}"],
-    &["db > 10.0.0.1/32: all"],
+    &["run > db: all", "run > 0.0.0.0/0: all", "db > 10.0.0.1/32: all", "0.0.0.0/0 > run: all"],
 )]
 #[case::what_pods_of_two_revisions_may_is_partial(
     &["pod a app=web of=Deployment/web", "pod b app=web tier=x of=Deployment/web", "pod db app=db",

@@ -95,6 +95,8 @@ impl<'a> UnseenPods<'a> {
         for policy in policies.iter().filter(|policy| !policy.is_staged) {
             match policy.subject.only_namespace() {
                 Some(namespace) => by_namespace.entry(namespace).or_default().add(policy),
+                // It is about the pods of a release, and these are among the objects.
+                None if policy.object.is_release() => {}
                 None => others.push(&**policy),
             }
         }
@@ -167,7 +169,9 @@ impl<'a> UnseenPods<'a> {
     /// Whether labels that are not known may change a decision about one direction.
     pub fn may_change(&self, decision: &ExplainedDecision, question: Question<'_>) -> bool {
         if !decision.is_allowed {
-            return self.assumption(Layer::Network, question) == Some(Assumption::PodLabels);
+            let mut found =
+                self.matches(self.candidates(Layer::Network, question.subject), question);
+            return found.any(|found| found == Match::Maybe(Assumption::PodLabels));
         }
         let isolates =
             |policy: &Policy| policy.tier.isolates() && policy.rules(question.direction).is_some();

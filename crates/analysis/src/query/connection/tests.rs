@@ -197,7 +197,7 @@ fn a_client_may_be_named_too() {
     assert_eq!(ask("10-42-0-5.shop.pod"), "Denied");
     assert_eq!(ask("db-0.peers.shop.svc"), "Allowed", "a pod may reach itself");
     assert_eq!(ask("db.shop.svc"), "Service shop/db opens no connections");
-    assert_eq!(ask("svc/db"), "Service shop/db opens no connections");
+    assert_eq!(ask("svc/missing"), "Service shop/missing opens no connections");
 }
 
 const DNS: &str = "

@@ -37,10 +37,17 @@ impl Exception {
             | EndpointPattern::Pod { .. }
             | EndpointPattern::Namespace(_)
             | EndpointPattern::Node(_)
+            | EndpointPattern::IngressProxy
             | EndpointPattern::AnyNode
-            | EndpointPattern::ApiServer) => Self::Endpoints(
-                resolve_existing(&checker.context, &pattern, checker.reach)?.endpoints,
-            ),
+            | EndpointPattern::ApiServer) => {
+                // A release also has the pods that its narrower policies stand for.
+                let members = checker.context.of_release(&pattern);
+                Self::Endpoints(if members.is_empty() {
+                    resolve_existing(&checker.context, &pattern, checker.reach)?.endpoints
+                } else {
+                    members.into_iter().flat_map(|(_, pods)| pods).collect()
+                })
+            }
         })
     }
 

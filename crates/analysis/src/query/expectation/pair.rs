@@ -10,7 +10,7 @@ use crate::reachability::{Answer, Outcome, Reachability};
 use crate::route::port_group::{first_ports, typical_ports};
 
 /// A client and a server.
-type Pair = [Endpoint; 2];
+pub(super) type Pair = [Endpoint; 2];
 
 impl Checker<'_> {
     /// The connection, unless it is certainly allowed.
@@ -106,7 +106,12 @@ impl Checker<'_> {
         self.permissive.get_or_init(|| self.reach.permissive())
     }
 
-    fn route<'r>(&'r self, pair: &'r Pair, transport: (Protocol, u16), via: &'r Via) -> Route<'r> {
+    pub(super) fn route<'r>(
+        &'r self,
+        pair: &'r Pair,
+        transport: (Protocol, u16),
+        via: &'r Via,
+    ) -> Route<'r> {
         let CallEnds { clients, servers } = ends(pair);
         Route::new(
             self.context.index,
@@ -120,7 +125,7 @@ fn ends([client, server]: &Pair) -> CallEnds<'_> {
     CallEnds { clients: slice::from_ref(client), servers: slice::from_ref(server) }
 }
 
-fn counterexample(
+pub(super) fn counterexample(
     pair: &Pair,
     (protocol, port): (Protocol, u16),
     verdict: Verdict,

@@ -10,21 +10,17 @@ pub(super) enum Choice {
     /// np-guard reads an owner without a kind as a pod. The API requires a kind, so no cluster contains such an owner; we
     /// ignore it.
     OwnerWithoutKind,
-    /// np-guard evaluates finished pods. We ignore them, because they have no addresses.
-    FinishedPod,
 }
 
 // === impl Choice ===
 
 impl Choice {
-    pub(super) const ALL: [Self; 3] =
-        [Self::HostNetwork, Self::OwnerWithoutKind, Self::FinishedPod];
+    pub(super) const ALL: [Self; 2] = [Self::HostNetwork, Self::OwnerWithoutKind];
 
     pub(super) fn of(folder: &str) -> Option<Self> {
         match folder {
             "ipblockstest" | "ipblockstest_2" => Some(Self::HostNetwork),
             "example_pods_w_same_owner_and_labels_gap_no_policy" => Some(Self::OwnerWithoutKind),
-            "minikube_resources" => Some(Self::FinishedPod),
             _ => None,
         }
     }
@@ -35,7 +31,6 @@ impl Choice {
             Some(Self::HostNetwork) => text.replace("hostNetwork: true", "hostNetwork: false"),
             Some(Self::OwnerWithoutKind) => text
                 .replace("- name: internal-security", "- kind: Pod\n      name: internal-security"),
-            Some(Self::FinishedPod) => text.replace("phase: Succeeded", "phase: Running"),
             None => text,
         }
     }

@@ -76,6 +76,7 @@ fn decodes_all_fields_of_a_flow() {
         })),
         service_address: None,
         idle_since: None,
+        opened_at: None,
         was_open: false,
         dns: None,
         connections: 3,

@@ -54,6 +54,12 @@ impl Decoder {
             flow.destination_names.as_ref(),
             line,
         )?;
+        let refused = self.refused_lookup(flow, event, verdict);
+        let denial_kind = if refused.is_some() {
+            Some(DenialKind::Lookup)
+        } else {
+            is_denied_by_rule(flow).then_some(DenialKind::Rule)
+        };
         Ok(Observation {
             time: time.map(|time| time.0),
             node: node.map(|node| self.names.intern(node)),
@@ -65,9 +71,9 @@ impl Decoder {
             reply,
             direction: flow.traffic_direction.and_then(|direction| direction.0.0),
             denied_by: self.denied_by(flow, line)?,
-            denial_kind: is_denied_by_rule(flow).then_some(DenialKind::Rule),
+            denial_kind,
             service: self.service(flow, reply, line)?,
-            dns: self.dns(flow, event),
+            dns: refused.or_else(|| self.dns(flow, event)),
             connections: flow.aggregate.as_ref().map_or(1, |flows| flows.flow_count().max(1)),
             ..Observation::new(Provider::Hubble, event, source, destination)
         })
@@ -181,6 +187,19 @@ impl Decoder {
         };
         let Some(raw) = raw else { return Ok(None) };
         cached(services, raw, line, |named: wire::Named<'_>| service_ref(&named, names))
+    }
+
+    /// The query that the DNS proxy refused because no rule has its name.
+    fn refused_lookup(
+        &mut self,
+        flow: &Flow<'_>,
+        event: Event,
+        verdict: Verdict,
+    ) -> Option<Arc<DnsAnswer>> {
+        let is_refused = event == Event::Request && verdict == Verdict::Dropped;
+        let dns = flow.l7.as_ref()?.dns.as_ref().filter(|_| is_refused)?;
+        let query = self.names.intern(Text::non_empty(dns.query.as_ref())?);
+        Some(Arc::new(DnsAnswer { query, addresses: Vec::new() }))
     }
 
     fn dns(&mut self, flow: &Flow<'_>, event: Event) -> Option<Arc<DnsAnswer>> {

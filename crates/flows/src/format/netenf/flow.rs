@@ -102,7 +102,11 @@ impl From<Observation> for Flow {
             direction: flow.direction.map(Word),
             reporter: flow.reporter.map(Word),
             denied_by: flow.denied_by.map(Arc::unwrap_or_clone).map(policy),
-            denial_kind: flow.denial_kind.map(Word),
+            // Earlier versions refuse another word. Other fields say the same.
+            denial_kind: flow
+                .denial_kind
+                .filter(|kind| matches!(kind, DenialKind::Rule | DenialKind::Isolation))
+                .map(Word),
             service: flow.service.map(Arc::unwrap_or_clone).map(service),
             service_address: flow.service_address,
             was_open: flow.was_open,
@@ -141,7 +145,16 @@ impl From<Flow> for Observation {
             direction: flow.direction.map(|word| word.0),
             reporter: flow.reporter.map(|word| word.0),
             denied_by: flow.denied_by.map(policy),
-            denial_kind: flow.denial_kind.map(|word| word.0),
+            denial_kind: match (flow.provider.0, flow.verdict.0, flow.direction.is_some()) {
+                (Provider::Node, Verdict::Dropped, false) => Some(DenialKind::Unknown),
+                (_, Verdict::Dropped, _)
+                    if flow.event.0 == Event::Request && flow.dns.is_some() =>
+                {
+                    Some(DenialKind::Lookup)
+                }
+                _ => flow.denial_kind.map(|word| word.0),
+            },
+            opened_at: None,
             service: flow.service.map(service),
             service_address: flow.service_address,
             idle_since: None,

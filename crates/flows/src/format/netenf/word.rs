@@ -12,6 +12,7 @@ pub(super) trait Named: Copy + PartialEq + 'static {
 }
 
 /// A value that is written as its name.
+#[derive(Clone, Copy)]
 pub(super) struct Word<T>(pub(super) T);
 
 /// The flags for which `is_set` is true.

@@ -58,6 +58,7 @@ fn merge(known: &mut Observation, flow: Observation) {
     known.connections = known.connections.saturating_add(flow.connections);
     known.time = known.time.max(flow.time);
     known.idle_since = known.idle_since.zip(flow.idle_since).map(|(one, other)| one.max(other));
+    known.opened_at = known.opened_at.max(flow.opened_at);
     known.answered = known.answered.max(flow.answered);
     if flow.verdict == Verdict::Audit {
         known.verdict = Verdict::Audit;

@@ -102,7 +102,7 @@ fn a_workload_on_the_hosts_network_has_an_unknown_node_if_none_is_known() {
 }
 
 #[rstest]
-#[case::a_job_that_is_done("Job", &["Succeeded", "Failed"], "")]
+#[case::a_job_that_is_done("Job", &["Succeeded", "Failed"], "shop/? []")]
 #[case::a_job_that_runs("Job", &["Failed", "Running"], "shop/pod-1 []")]
 #[case::a_workload_that_starts_others("DaemonSet", &["Failed"], "shop/? []")]
 fn finished_pods_are_not_endpoints(

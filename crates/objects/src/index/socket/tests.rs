@@ -88,3 +88,17 @@ fn a_pool_counts_once(#[case] flows: u64, #[case] expected: u64) {
     let counts: Vec<_> = learner.result().edges.iter().map(|edge| edge.count).collect();
     assert_eq!(counts, [expected]);
 }
+
+#[rstest]
+#[case::closed(200, Verdict::Unknown, Some(Verdict::Forwarded))]
+#[case::connecting(200, Verdict::Dropped, Some(Verdict::Dropped))]
+#[case::to_a_pod(3, Verdict::Unknown, None)]
+#[case::to_a_service(100, Verdict::Dropped, None)]
+fn a_socket_that_is_not_open_only_names_outside_servers(
+    #[case] server: u8,
+    #[case] verdict: Verdict,
+    #[case] expected: Option<Verdict>,
+) {
+    let socket = Observation { verdict, ..report(("n1", 2, server, 80)) };
+    assert_eq!(index().flow_of_socket(socket, None).map(|flow| flow.verdict), expected);
+}

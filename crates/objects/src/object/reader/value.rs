@@ -11,9 +11,6 @@ use serde_saphyr::{DefaultMessageFormatter, MessageFormatter as _};
 use super::super::fields::{Fields, declared_fields, used_fields};
 use super::{Detail, Syntax, block};
 
-/// How many values aliases can repeat in a text of any length. A longer one can have more.
-const MIN_REPEATED: usize = 1000;
-
 /// Why a text cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct ParseError {
@@ -115,12 +112,7 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
         line: memchr::memchr_iter(b'\n', &text[..error.valid_up_to()]).count() + 1,
         message: "not UTF-8".to_owned(),
     })?;
-    // Nested aliases can repeat a short text millions of times.
-    let limits =
-        serde_saphyr::alias_limits! { max_total_replayed_events: text.len() + MIN_REPEATED };
-    // kubectl reads `defaultMode: 0644` as an octal number.
-    let options = serde_saphyr::options! { with_snippet: false, alias_limits: limits, legacy_octal_numbers: true };
-    serde_saphyr::from_str_with_options(text, options).map_err(|error| ParseError {
+    super::from_yaml(text).map_err(|error| ParseError {
         line: error.location().map_or(1, |location| usize::try_from(location.line()).unwrap_or(1)),
         message: without_secret(
             &DefaultMessageFormatter.format_message(error.without_snippet()),
@@ -132,6 +124,7 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
 /// The parser quotes a repeated key, which in a Secret may be part of a value that lacks quotes.
 fn without_secret(message: &str, text: &str) -> String {
     const REPEATED: &str = "duplicate mapping key";
+    let message = message.trim_end_matches(", set DuplicateKeyPolicy in Options if acceptable");
     if message.starts_with(REPEATED) && text.contains("Secret") { REPEATED } else { message }
         .to_owned()
 }

@@ -6,7 +6,9 @@ use std::net::IpAddr;
 use netenf_analysis::reachability::example::{PolicyChange, any_pod};
 use netenf_policy::address_range::split_at_blocks;
 use netenf_policy::dns::DomainName;
-use netenf_policy::{Action, Condition, Endpoint, Entity, Peer, PodSet, Rule, TransportSet, Truth};
+use netenf_policy::{
+    Action, Condition, Endpoint, Entity, ForeignEndpoint, Peer, PodSet, Rule, TransportSet, Truth,
+};
 
 use super::port_names::PortNames;
 use super::{Effect, Versions};
@@ -116,7 +118,7 @@ impl<'a> Examples<'a> {
             .map(Endpoint::Address)
             .chain(names.map(Endpoint::DomainName))
             .chain(nodes)
-            .chain([Endpoint::api_server()]);
+            .chain([Endpoint::api_server(), Endpoint::Foreign(ForeignEndpoint::IngressProxy)]);
         pods.chain(others).filter(|endpoint| may_be(peer, endpoint)).collect()
     }
 }

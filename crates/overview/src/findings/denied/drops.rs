@@ -2,7 +2,8 @@
 //!
 //! A drop alone is of low severity: the attempt may be one that should fail.
 
-use netenf_api::{Mode, Violation, ViolationReason};
+use netenf_analysis::violation_list::is_refused_lookup;
+use netenf_api::{Mode, Violation};
 use netenf_learn::PeerType;
 use netenf_learn::wording::pluralize;
 use netenf_policy::WrittenAs;
@@ -24,7 +25,7 @@ pub(super) fn check(audit: &mut Audit<'_>) {
     let (cluster, traffic) = (audit.cluster, audit.traffic);
     let links = traffic.links.iter().filter(|link| is_reported(cluster, link));
     let drops = links.flat_map(|link| {
-        let drops = link.violations.iter().filter(|(violation, _)| is_of_others(violation));
+        let drops = link.violations.iter().filter(|(violation, _)| violation.is_of_others());
         drops.map(move |(drop, _)| (ConnectionKey::of_denial(drop), (*drop, link)))
     });
     let connections = group_by_connection(drops);
@@ -73,8 +74,12 @@ fn report(audit: &mut Audit<'_>, group: &ConnectionGroup<Dropped<'_>>) -> Option
         Mode::Monitor => format!("it passed {times}, because the policy is not enforced"),
     };
     let verb = if link.verdict.is_denied() { "cannot" } else { "would not" };
-    let text = format!("{client} {verb} reach {server} on {ports}");
-    let mut advice = fix(link, rule.as_deref(), &format!("{server} on {ports}"));
+    let (text, mut advice) = if is_refused_lookup(drop) {
+        (format!("{client} cannot look up {server}"), "add the name to rules.dns".to_owned())
+    } else {
+        let target = format!("{server} on {ports}");
+        (format!("{client} {verb} reach {target}"), fix(link, rule.as_deref(), &target))
+    };
     if group.is_scan() {
         "none if it is a scan; otherwise add a rule for the ports that are needed"
             .clone_into(&mut advice);
@@ -102,11 +107,6 @@ fn report(audit: &mut Audit<'_>, group: &ConnectionGroup<Dropped<'_>>) -> Option
     finding.connection = Some(group.id.clone());
     finding.workloads.extend(link.members.into_iter().flatten());
     Some(())
-}
-
-/// A violation of our own policy may have the same reason, but has an ID of another form.
-fn is_of_others(violation: &Violation) -> bool {
-    violation.reason == ViolationReason::DeniedByPolicy && violation.id.starts_with('d')
 }
 
 /// The flags with which another command finds the same drops.

@@ -41,6 +41,7 @@ fn plan(
         reach: None,
         missed_pods: &[],
         bypassed_by: None,
+        neighbors: crate::Neighbors::default(),
         nodes: None,
         refusal: None,
         now: &now(),

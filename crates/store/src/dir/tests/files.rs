@@ -181,7 +181,7 @@ fn numbers_revisions_and_reads_them() {
     let summaries: Vec<&str> = history.revisions.iter().map(|own| own.summary.as_str()).collect();
     assert_eq!(summaries, ["promoted", "labelled", "again"]);
     assert_eq!(history.diagnostics, []);
-    assert_snapshot!(folder.read(".netenf/history/shop/web/1.yaml"), @r#"
+    assert_snapshot!(folder.read(".netenf/history/shop/web/1.revision"), @r#"
     revision: 1
     time: "2026-09-01T10:00:00Z"
     verb: promote
@@ -223,7 +223,7 @@ fn a_broken_revision_does_not_affect_others() {
     let folder = Folder::with(&[("shop/web.proposal.yaml", &text("shop", "web"))]);
     let store = folder.lock();
     store.apply(&promotion(&store, "shop", "web")).unwrap();
-    folder.write(".netenf/history/shop/web/2.yaml", "networkenforcer.kubewarden.io [");
+    folder.write(".netenf/history/shop/web/2.revision", "networkenforcer.kubewarden.io [");
     folder.write(".netenf/history/shop/web/notes.yaml", "x");
     let history = store.history("shop", "web").unwrap();
     assert_eq!((history.revisions.len(), history.diagnostics.len()), (1, 1));

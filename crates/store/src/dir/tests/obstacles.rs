@@ -141,7 +141,7 @@ fn refuses_obstacles_and_changes_nothing_outside(
                 assert_eq!(objects(folder.path()), before, "{case}");
             }
             // The store uses the next number for the revision.
-            Ok(_) => assert_eq!(path, ".netenf/history/shop/web/1.yaml", "{case}"),
+            Ok(_) => assert_eq!(path, ".netenf/history/shop/web/1.revision", "{case}"),
         }
         assert_eq!(entries(folder.path())[path], created, "{case}");
         assert_eq!(entries(outside.path()), outside_before, "{case}");
@@ -197,7 +197,8 @@ fn reports_a_revision_that_is_a_link() {
     let folder = folder();
     let revisions = ".netenf/history/shop/web";
     fs::create_dir_all(folder.join(revisions)).unwrap();
-    symlink(outside.join(revisions).join("1.yaml"), folder.join(revisions).join("1.yaml")).unwrap();
+    symlink(outside.join(revisions).join("1.revision"), folder.join(revisions).join("1.revision"))
+        .unwrap();
     let history = folder.open().history("shop", "web").unwrap();
     assert_eq!((history.revisions.len(), history.diagnostics.len()), (0, 1));
     assert_eq!(history.diagnostics[0].cause, "is not a regular file");
@@ -217,7 +218,7 @@ fn does_not_write_an_object_into_a_hidden_folder() {
 #[test]
 fn ignores_revisions_with_too_large_numbers() {
     let folder = folder();
-    folder.write(&format!(".netenf/history/shop/web/{}.yaml", u64::MAX), "x");
+    folder.write(&format!(".netenf/history/shop/web/{}.revision", u64::MAX), "x");
     let records = vec![record(policy("shop", "web").into(), "")];
     let applied = folder.lock().apply(&Batch { records, ..Batch::default() }).unwrap();
     assert_eq!(applied.revisions[0].1, 1);

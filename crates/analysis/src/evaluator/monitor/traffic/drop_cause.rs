@@ -1,14 +1,18 @@
 //! Finds whose policy caused a denial that a flow source reports.
 
 use netenf_api::Mode;
-use netenf_learn::proposal::Denial;
+use netenf_learn::proposal::{Denial, ObservedEdge};
 use netenf_learn::{DenialKind, PolicyRef};
 use netenf_objects::Index;
 use netenf_policy::{DecisionReason, Direction, Layer};
 
 use super::{CompiledEdge, TrafficEvaluator};
 use crate::monitor::comparison::sides;
+use crate::monitor::in_force::InForce;
 use crate::monitor::{DeniedTraffic, DenyingPolicy};
+
+/// A node agent finds a drop this much later at most, and dates it then.
+const READING_DELAY: std::time::Duration = std::time::Duration::from_secs(5);
 
 /// The cause of a reported denial.
 pub(in crate::evaluator::monitor) enum DropCause {
@@ -18,6 +22,8 @@ pub(in crate::evaluator::monitor) enum DropCause {
     Evaluated(DenyingPolicy),
     /// A policy of others, of which only the source may know more.
     AsReported,
+    /// A packet filter, although no known policy denies the connection.
+    Unexplained,
 }
 
 impl TrafficEvaluator<'_> {
@@ -50,8 +56,9 @@ impl TrafficEvaluator<'_> {
         denial: &Denial,
         violations: &[DeniedTraffic],
     ) -> DropCause {
+        let is_by_policy = denial.kind != Some(DenialKind::Unknown);
         let Some((edge, compiled)) = self.compile_denial(index, denial) else {
-            return DropCause::AsReported;
+            return if is_by_policy { DropCause::AsReported } else { DropCause::Unexplained };
         };
         let (sides, is_rule) = (sides(denial.direction), denial.kind == Some(DenialKind::Rule));
         // A policy that only isolates the pod does not explain the drop of a deny rule.
@@ -71,7 +78,21 @@ impl TrafficEvaluator<'_> {
             return DenyingPolicy::new(direction, reason)
                 .map_or(DropCause::AsReported, DropCause::Evaluated);
         }
-        let is_protected = sides.iter().any(|side| compiled.protecting(*side).next().is_some());
+        let mut protecting = sides.iter().flat_map(|side| compiled.protecting(*side));
+        if !is_by_policy
+            && violations.is_empty()
+            && compiled.denials_in_force(&sides).next().is_none()
+        {
+            let earlier = ObservedEdge {
+                last: edge.last.map(|time| time.minus(READING_DELAY)),
+                ..edge.clone()
+            };
+            let had_other_rules = protecting.any(|(_, policy)| {
+                matches!(policy.in_force, InForce::NotYet) || policy.in_force.is_after(&earlier)
+            });
+            return if had_other_rules { DropCause::Ours } else { DropCause::Unexplained };
+        }
+        let is_protected = is_by_policy && protecting.next().is_some();
         let may_be_ours = is_protected || self.resolver.is_during_restart(&edge);
         if !violations.is_empty() || (may_be_ours && !is_rule) {
             DropCause::Ours

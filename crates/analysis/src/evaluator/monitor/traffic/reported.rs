@@ -1,11 +1,12 @@
 //! Attributes the denials that a flow source reports to our policies.
 //!
 //! The enforcer's report counts more than our evaluation: a denial at a protected pod is a violation
-//! even if the policies seem to allow the connection.
+//! even if the policies seem to allow the connection. That does not hold for a drop of unknown cause.
 
 use std::sync::Arc;
 
 use netenf_api::Mode;
+use netenf_api::metadata::default_deny_of;
 use netenf_learn::proposal::{Denial, ObservedEdge};
 use netenf_learn::{DenialKind, PolicyRef};
 use netenf_objects::Index;
@@ -102,6 +103,9 @@ impl<'a> TrafficEvaluator<'a> {
         cause: &DenialCause,
         edge: &ObservedEdge,
     ) -> Vec<DeniedTraffic> {
+        // A default-deny selects every pod, so a source may name it in place of the pod's own policy.
+        let by = cause.by.clone().filter(|by| default_deny_of(&by.name).is_none());
+        let cause = &DenialCause { by, kind: cause.kind };
         let mut found = self.attribute_denial(reported, cause, edge);
         // A plugin that restarts denies the pods that it does not know yet, whatever the rules are.
         found.retain(|denied| !(denied.is_unexpected && self.resolver.is_during_restart(edge)));
@@ -135,7 +139,7 @@ impl<'a> TrafficEvaluator<'a> {
         if cause.by.is_some() {
             found.retain(|denied| denied.mode == Mode::Protect && !cause.is_rule());
         }
-        if !is_expected && !cause.is_rule() {
+        if !is_expected && !cause.is_rule() && cause.kind != Some(DenialKind::Unknown) {
             found.extend(compiled.unexplained_denial(sides, edge).into_iter().flatten());
         }
         found

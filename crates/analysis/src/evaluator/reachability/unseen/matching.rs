@@ -24,6 +24,8 @@ pub enum PossibleEnd {
     ApiServer,
     /// An address outside the cluster.
     Outside,
+    /// Exactly this endpoint, which is no pod.
+    Exact(Endpoint),
     /// Any pod or address.
     Anyone,
 }
@@ -69,16 +71,43 @@ impl From<bool> for Match {
     }
 }
 
+impl From<Truth<'_>> for Match {
+    fn from(truth: Truth<'_>) -> Self {
+        match truth {
+            Truth::No => Self::No,
+            Truth::Maybe(_) => UNDECIDED,
+            Truth::Yes => Self::Yes,
+        }
+    }
+}
+
 impl PossibleEnd {
     pub(super) const fn pod(&self) -> Option<&PodEndpoint> {
         match self {
             Self::Known(pod) | Self::Partial(pod) => Some(pod),
-            Self::Elsewhere(..) | Self::ApiServer | Self::Outside | Self::Anyone => None,
+            Self::Elsewhere(..)
+            | Self::ApiServer
+            | Self::Outside
+            | Self::Exact(_)
+            | Self::Anyone => None,
         }
     }
 
     /// Whether it is this peer of a rule.
     pub(super) fn is(&self, index: &Index, peer: &Peer) -> Match {
+        match (self, peer) {
+            (Self::Exact(Endpoint::Address(address)), Peer::Networks { blocks, except }) => {
+                let has = |list: &[IpNet]| list.iter().any(|block| block.contains(address));
+                return (has(blocks) && !has(except)).into();
+            }
+            (Self::Exact(Endpoint::Address(_)), Peer::Nodes(_) | Peer::Entity(Entity::Cluster)) => {
+                return Match::No;
+            }
+            (Self::Exact(Endpoint::DomainName(name)), Peer::Domains(patterns)) => {
+                return patterns.iter().any(|pattern| pattern.matches(name)).into();
+            }
+            _ => {}
+        }
         match (peer, self.pod()) {
             (Peer::Entity(Entity::All), _) | (Peer::Entity(Entity::Cluster), Some(_)) => Match::Yes,
             (Peer::Pods(pods), _) => self.is_in(index, pods),
@@ -116,13 +145,16 @@ impl PossibleEnd {
             Self::ApiServer => set
                 .only_namespace()
                 .is_none_or(|name| name == "kube-system" || name.starts_with("openshift-")),
-            Self::Outside => false,
+            Self::Outside | Self::Exact(_) => false,
             Self::Anyone => true,
         };
         UNDECIDED.min(may_match.into())
     }
 
     pub(super) fn meets(&self, index: &Index, condition: &Condition) -> Match {
+        if let Self::Exact(endpoint) = self {
+            return condition.evaluate(endpoint).into();
+        }
         let of_part = |part| self.meets(index, part);
         match (condition, self.pod()) {
             (Condition::All(parts), _) => parts.iter().map(of_part).min().unwrap_or(Match::Yes),
@@ -137,13 +169,9 @@ impl PossibleEnd {
             (Condition::OwnNode, _) => Match::No,
             (_, None) => UNDECIDED,
             (Condition::Networks(blocks), Some(pod)) => has_address(index, pod, blocks, &[]),
-            (leaf, Some(pod)) => self.unknown_part(index, pod, leaf).unwrap_or_else(|| match leaf
-                .evaluate(&Endpoint::Pod(pod.clone()))
-            {
-                Truth::No => Match::No,
-                Truth::Maybe(_) => UNDECIDED,
-                Truth::Yes => Match::Yes,
-            }),
+            (leaf, Some(pod)) => self
+                .unknown_part(index, pod, leaf)
+                .unwrap_or_else(|| leaf.evaluate(&Endpoint::Pod(pod.clone())).into()),
         }
     }
 

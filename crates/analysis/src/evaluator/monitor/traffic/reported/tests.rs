@@ -49,6 +49,7 @@ fn time(second: i64) -> String {
 #[case::end_of_the_tier("protect", "GlobalNetworkPolicy/all", Some(DenialKind::Isolation), &[Unexpected], &[NoRule])]
 #[case::named_rule("protect", "GlobalNetworkPolicy/all", None, &[], &[])]
 #[case::unnamed_rule("protect", "", Some(DenialKind::Rule), &[], &[NoRule])]
+#[case::any_filter("protect", "", Some(DenialKind::Unknown), &[], &[NoRule])]
 #[case::not_protected("monitor", "", None, &[], &[NoRule])]
 #[case::only_another_isolates("monitor", "NetworkPolicy/all", None, &[], &[])]
 fn a_denial_at_a_protected_pod_is_a_violation_unless_a_rule_explains_it(

@@ -10,22 +10,22 @@ use tempfile::NamedTempFile;
 
 use crate::error::CommandError;
 
-pub(super) fn state(name: &str) -> io::Result<PathBuf> {
+pub(crate) fn state(name: &str) -> io::Result<PathBuf> {
     path("XDG_STATE_HOME", ".local/state", name)
 }
 
-pub(super) fn cache(name: &str) -> io::Result<PathBuf> {
+pub(crate) fn cache(name: &str) -> io::Result<PathBuf> {
     path("XDG_CACHE_HOME", ".cache", name)
 }
 
 /// A file name that stands for `identity`, which may have any characters.
-pub(super) fn name_for(prefix: &str, identity: &str) -> String {
+pub(crate) fn name_for(prefix: &str, identity: &str) -> String {
     let hash: String =
         Sha256::digest(identity).iter().take(8).map(|it| format!("{it:02x}")).collect();
     format!("{prefix}-{hash}.json")
 }
 
-pub(super) fn read_config() -> Result<Config, CommandError> {
+pub(crate) fn read_config() -> Result<Config, CommandError> {
     let Ok(path) = path("XDG_CONFIG_HOME", ".config", "review.toml") else {
         return Ok(Config::default());
     };
@@ -38,7 +38,7 @@ pub(super) fn read_config() -> Result<Config, CommandError> {
 }
 
 /// The text of a file; `None` if it does not exist.
-pub(super) fn read(path: &Path) -> io::Result<Option<String>> {
+pub(crate) fn read(path: &Path) -> io::Result<Option<String>> {
     match fs::read_to_string(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
         other => other.map(Some),
@@ -46,7 +46,7 @@ pub(super) fn read(path: &Path) -> io::Result<Option<String>> {
 }
 
 /// Replaces a file as a whole. Only the user can read it.
-pub(super) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
+pub(crate) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     let folder = path.parent().unwrap_or(path);
     fs::create_dir_all(folder)?;
     let mut file = NamedTempFile::new_in(folder)?;
@@ -55,8 +55,8 @@ pub(super) fn write(path: &Path, content: &[u8]) -> io::Result<()> {
     Ok(())
 }
 
-/// Waits for other reviews that change the file. The lock lasts as long as the result.
-pub(super) fn lock(path: &Path) -> io::Result<fs::File> {
+/// Waits for other commands that change the file. The lock lasts as long as the result.
+pub(crate) fn lock(path: &Path) -> io::Result<fs::File> {
     fs::create_dir_all(path.parent().unwrap_or(path))?;
     let file = fs::File::create(path.with_extension("lock"))?;
     file.lock()?;

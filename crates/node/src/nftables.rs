@@ -3,14 +3,17 @@
 //! The numbers are those of `linux/netfilter/nf_tables.h`.
 
 use std::io;
+use std::time::Duration;
 
 use nix::sys::socket::{SockProtocol, setsockopt, sockopt};
 
-use crate::netlink::{NESTED, Netlink, Progress, REQUEST, attribute, attributes, encode, frame};
+use crate::netlink::{
+    NESTED, Netlink, Progress, REQUEST, attribute, attributes, encode, fixed, frame,
+};
 
 mod rule;
 
-pub(super) use rule::{Family, Field, Rule, Target};
+pub(crate) use rule::{Family, Field, Rule, Target};
 
 // The types of messages.
 const BATCH_BEGIN: u16 = 16;
@@ -51,11 +54,33 @@ const SET_KEY_TYPE: u16 = 4;
 const SET_KEY_LENGTH: u16 = 5;
 const SET_DESCRIPTION: u16 = 9;
 const SET_ID: u16 = 10;
+const SET_TIMEOUT: u16 = 11;
+const SET_COLLECTION_INTERVAL: u16 = 12;
 const SET_SIZE: u16 = 1;
 const ELEMENTS: u16 = 3;
 const LIST_ITEM: u16 = 1;
 const ELEMENT_KEY: u16 = 1;
+const ELEMENT_EXPIRATION: u16 = 5;
+const EXPRESSION_NAME: u16 = 1;
+const EXPRESSION_DATA: u16 = 2;
+const COUNTER_PACKETS: u16 = 2;
 const DATA_VALUE: u16 = 1;
+
+// The bits of `ct state`.
+pub(crate) const INVALID: u32 = 1;
+pub(crate) const ESTABLISHED: u32 = 2;
+pub(crate) const RELATED: u32 = 4;
+pub(crate) const NEW: u32 = 8;
+
+// The types of keys, as `nft` numbers them.
+pub(crate) const IPV4_TYPE: u32 = 7;
+pub(crate) const IPV6_TYPE: u32 = 8;
+pub(crate) const PROTOCOL_TYPE: u32 = 12;
+pub(crate) const PORT_TYPE: u32 = 13;
+pub(crate) const MARK_TYPE: u32 = 19;
+
+/// A deleted element uses up room until the kernel collects it.
+const COLLECTION_MILLISECONDS: u32 = 250;
 
 /// The flag of a set to which rules add elements.
 const DYNAMIC: u32 = 0x20;
@@ -66,47 +91,86 @@ const EXPIRING: u32 = 0x10;
 const MAX_ELEMENTS: usize = 512;
 
 /// Changes that the kernel makes all at once, or not at all.
-pub(super) struct Batch {
+pub(crate) struct Batch {
     table: &'static str,
     bytes: Vec<u8>,
 }
 
 /// Where the kernel calls a chain, with the chain's priority.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Hook {
-    Input(u32),
-    Postrouting(u32),
+pub(crate) enum Hook {
+    Input(i32),
+    Forward(i32),
+    Output(i32),
+    Postrouting(i32),
+    /// Among the chains that translate sources, which see only the first packet of a connection.
+    SourceNat(i32),
+}
+
+/// A chain with its rules.
+pub(crate) struct Chain {
+    pub(crate) name: &'static str,
+    pub(crate) hook: Option<Hook>,
+    pub(crate) rules: Vec<Rule>,
 }
 
 /// The definition of a set.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Set {
-    pub(super) name: &'static str,
+pub(crate) struct Set {
+    pub(crate) name: &'static str,
     /// The type by which `nft` prints a key.
-    pub(super) key_type: u32,
-    pub(super) key_length: u32,
-    pub(super) writer: Writer,
+    pub(crate) key_type: u32,
+    pub(crate) key_length: u32,
+    pub(crate) writer: Writer,
 }
 
 /// What adds the elements of a set.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Writer {
+pub(crate) enum Writer {
     Agent,
     /// Rules, up to this size.
     Rules(u32),
     /// [`Rule::exceeds_rate`], up to this size.
     Meter(u32),
+    /// Rules that also delete them, up to this size and for this time.
+    Expiring(u32, Duration),
+}
+
+/// The type of a key that consists of several.
+pub(crate) fn concatenated_type(parts: &[u32]) -> u32 {
+    parts.iter().fold(0, |joined, part| joined << 6 | part)
+}
+
+/// Deletes a table, if it exists.
+pub(crate) fn delete_table(table: &'static str) -> io::Result<()> {
+    let mut batch = Batch::new(table);
+    batch.delete_table();
+    batch.commit()
+}
+
+/// The sum of all counters in a chain.
+pub(crate) fn count_packets(table: &str, chain: &str) -> io::Result<u64> {
+    let mut sum = 0;
+    dump(GET_RULE, INET, &[text(TABLE, table), text(RULE_CHAIN, chain)], |rule| {
+        for (_, expression) in attributes(attribute(rule, RULE_EXPRESSIONS).unwrap_or_default()) {
+            if attribute(expression, EXPRESSION_NAME) == Some(b"counter\0") {
+                let data = attribute(expression, EXPRESSION_DATA).unwrap_or_default();
+                sum += fixed(data, COUNTER_PACKETS).map_or(0, u64::from_be_bytes);
+            }
+        }
+    })?;
+    Ok(sum)
 }
 
 /// The number of rules in a table.
-pub(super) fn count_rules(table: &str) -> io::Result<usize> {
+pub(crate) fn count_rules(table: &str) -> io::Result<usize> {
     let mut count = 0;
     dump(GET_RULE, INET, &[text(TABLE, table)], |_| count += 1)?;
     Ok(count)
 }
 
 /// The name of a table of any family that offloads connections.
-pub(super) fn find_offloading_table() -> Option<String> {
+pub(crate) fn find_offloading_table() -> Option<String> {
     let mut found = None;
     dump(GET_FLOWTABLE, [0; 4], &[], |message| {
         found = attribute(message, TABLE).map(<[u8]>::to_vec);
@@ -116,49 +180,64 @@ pub(super) fn find_offloading_table() -> Option<String> {
 }
 
 /// The keys of a set, in no particular order.
-pub(super) fn read_set(table: &str, set: &str) -> io::Result<Vec<Vec<u8>>> {
+pub(crate) fn read_set(table: &str, set: &str) -> io::Result<Vec<Vec<u8>>> {
     let mut keys = Vec::new();
+    for_each_element(table, set, |key, _| keys.push(key.to_vec()))?;
+    Ok(keys)
+}
+
+/// Passes each key of a set to `handle`, with the time until it expires.
+pub(crate) fn for_each_element(
+    table: &str,
+    set: &str,
+    mut handle: impl FnMut(&[u8], Duration),
+) -> io::Result<()> {
     dump(GET_ELEMENT, INET, &[text(TABLE, table), text(SET_NAME, set)], |message| {
         for (_, element) in attributes(attribute(message, ELEMENTS).unwrap_or_default()) {
             let key = attribute(element, ELEMENT_KEY).and_then(|key| attribute(key, DATA_VALUE));
-            keys.extend(key.map(<[u8]>::to_vec));
+            let left = fixed(element, ELEMENT_EXPIRATION).map_or(0, u64::from_be_bytes);
+            if let Some(key) = key {
+                handle(key, Duration::from_millis(left));
+            }
         }
-    })?;
-    Ok(keys)
+    })
 }
 
 impl Batch {
     /// Starts with creating the table, unless it exists.
-    pub(super) fn new(table: &'static str) -> Self {
+    pub(crate) fn new(table: &'static str) -> Self {
         let mut batch = Self { table, bytes: frame(BATCH_BEGIN, REQUEST, &SUBSYSTEM) };
         batch.push(NEW_TABLE, CREATE, &[]);
         batch
     }
 
-    pub(super) fn delete_table(&mut self) {
+    pub(crate) fn delete_table(&mut self) {
         self.push(DELETE_TABLE, 0, &[]);
     }
 
     /// Creates a chain, unless it exists.
-    pub(super) fn add_chain(&mut self, name: &str, hook: Option<Hook>) {
+    pub(crate) fn add_chain(&mut self, name: &str, hook: Option<Hook>) {
         let mut parts = vec![text(CHAIN_NAME, name)];
         if let Some(hook) = hook {
+            let kind = if matches!(hook, Hook::SourceNat(_)) { "nat" } else { "filter" };
             let (hook, priority) = match hook {
                 Hook::Input(priority) => (1, priority),
-                Hook::Postrouting(priority) => (4, priority),
+                Hook::Forward(priority) => (2, priority),
+                Hook::Output(priority) => (3, priority),
+                Hook::Postrouting(priority) | Hook::SourceNat(priority) => (4, priority),
             };
-            let hook = [number(HOOK_NUMBER, hook), number(HOOK_PRIORITY, priority)];
-            parts.extend([nested(CHAIN_HOOK, &hook), text(CHAIN_TYPE, "filter")]);
+            let hook = [number(HOOK_NUMBER, hook), number(HOOK_PRIORITY, priority.cast_unsigned())];
+            parts.extend([nested(CHAIN_HOOK, &hook), text(CHAIN_TYPE, kind)]);
         }
         self.push(NEW_CHAIN, CREATE, &parts);
     }
 
     /// Deletes the rules of all chains.
-    pub(super) fn flush_table(&mut self) {
+    pub(crate) fn flush_table(&mut self) {
         self.push(DELETE_RULE, 0, &[]);
     }
 
-    pub(super) fn replace_rules(&mut self, chain: &str, rules: &[Rule]) {
+    pub(crate) fn replace_rules(&mut self, chain: &str, rules: &[Rule]) {
         self.push(DELETE_RULE, 0, &[text(RULE_CHAIN, chain)]);
         for rule in rules {
             let parts = [text(RULE_CHAIN, chain), encode(NESTED | RULE_EXPRESSIONS, rule.bytes())];
@@ -167,7 +246,7 @@ impl Batch {
     }
 
     /// Creates a set, unless it exists.
-    pub(super) fn add_set(&mut self, set: &Set) {
+    pub(crate) fn add_set(&mut self, set: &Set) {
         // The kernel requires an id that is unique in the batch.
         let id = u32::try_from(self.bytes.len()).unwrap_or_default();
         let mut parts = vec![
@@ -183,27 +262,32 @@ impl Batch {
             Writer::Agent => {}
             Writer::Rules(size) => parts.extend(dynamic(DYNAMIC, size)),
             Writer::Meter(size) => parts.extend(dynamic(DYNAMIC | EXPIRING, size)),
+            Writer::Expiring(size, timeout) => {
+                parts.extend(dynamic(DYNAMIC | EXPIRING, size));
+                parts.push(encode(SET_TIMEOUT, &(timeout.as_secs() * 1000).to_be_bytes()));
+                parts.push(number(SET_COLLECTION_INTERVAL, COLLECTION_MILLISECONDS));
+            }
         }
         self.push(NEW_SET, CREATE, &parts);
     }
 
-    pub(super) fn flush_set(&mut self, set: &str) {
+    pub(crate) fn flush_set(&mut self, set: &str) {
         self.push(DELETE_ELEMENT, 0, &[text(SET_NAME, set)]);
     }
 
-    pub(super) fn add_elements(&mut self, set: &str, keys: &[Vec<u8>]) {
+    pub(crate) fn add_elements(&mut self, set: &str, keys: &[Vec<u8>]) {
         self.push_elements(NEW_ELEMENT, CREATE, set, keys);
     }
 
     /// Deletes those of the keys that are in the set.
-    pub(super) fn delete_elements(&mut self, set: &str, keys: &[Vec<u8>]) {
+    pub(crate) fn delete_elements(&mut self, set: &str, keys: &[Vec<u8>]) {
         // Deleting a missing element would fail the batch.
         self.add_elements(set, keys);
         self.push_elements(DELETE_ELEMENT, 0, set, keys);
     }
 
     /// Returns when the changes are in force.
-    pub(super) fn commit(mut self) -> io::Result<()> {
+    pub(crate) fn commit(mut self) -> io::Result<()> {
         self.bytes.extend(frame(BATCH_END, REQUEST, &SUBSYSTEM));
         let netlink = Netlink::open(SockProtocol::NetlinkNetFilter)?;
         // In a user namespace this fails, and the default size is enough for a thousand tuples.

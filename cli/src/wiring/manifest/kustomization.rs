@@ -1,0 +1,87 @@
+//! Lists new manifests in the nearest kustomization. Without that, they would never be applied.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+use netenf_patch::yaml::{self, Place};
+use netenf_store::{FileChange, PlainFolder};
+use serde_json::json;
+
+use crate::error::CommandError;
+
+const NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
+
+/// The new text of each kustomization, by its folder and name.
+#[derive(Default)]
+pub(super) struct Lists(BTreeMap<(PathBuf, &'static str), String>);
+
+impl Lists {
+    /// Follows the files that `changes` add to the folder `root`, or remove from it.
+    pub(super) fn plan(root: &Path, changes: &[FileChange]) -> Result<Self, CommandError> {
+        let (mut lists, real) =
+            (Self::default(), root.canonicalize().unwrap_or_else(|_| root.to_owned()));
+        let repository =
+            real.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(&real);
+        for change in
+            changes.iter().filter(|change| change.before.is_none() || change.after.is_none())
+        {
+            let file = real.join(change.path.strip_prefix(root).unwrap_or(&change.path));
+            let mut folders =
+                file.ancestors().skip(1).take_while(|folder| folder.starts_with(repository));
+            let nearest = folders.find_map(|folder| {
+                Some((folder, NAMES.into_iter().find(|name| folder.join(name).is_file())?))
+            });
+            let Some((folder, name)) = nearest else { continue };
+            let entry =
+                file.strip_prefix(folder).unwrap_or(&file).to_string_lossy().replace('\\', "/");
+            let key = (folder.to_owned(), name);
+            let old = match lists.0.remove(&key) {
+                Some(text) => text,
+                None => PlainFolder::new(folder)?.read(name)?.unwrap_or_default(),
+            };
+            let new = if change.after.is_some() {
+                with_entry(&old, &entry)
+            } else {
+                without_entry(&old, &entry)
+            };
+            let refusal = || {
+                CommandError::failed(format!(
+                    "nothing was written: cannot update {entry} in {}",
+                    folder.join(name).display()
+                ))
+                .with_hint("write its resources as a list with one entry on each line")
+            };
+            lists.0.insert(key, new.ok_or_else(refusal)?);
+        }
+        Ok(lists)
+    }
+
+    pub(super) fn write(self) -> Result<(), CommandError> {
+        for ((folder, name), text) in self.0 {
+            PlainFolder::new(folder)?.write(name, &text)?;
+        }
+        Ok(())
+    }
+}
+
+fn with_entry(text: &str, entry: &str) -> Option<String> {
+    if lists(text, entry)? {
+        return Some(text.to_owned());
+    }
+    yaml::append(text, &Place::document(0).join("/resources"), &[json!(entry)]).ok()
+}
+
+fn without_entry(text: &str, entry: &str) -> Option<String> {
+    let is_entry = |line: &str| {
+        line.trim().strip_prefix("- ").is_some_and(|rest| rest.trim_matches(['"', '\'']) == entry)
+    };
+    let rest: String = text.split_inclusive('\n').filter(|line| !is_entry(line)).collect();
+    (!lists(&rest, entry)?).then_some(rest)
+}
+
+fn lists(text: &str, entry: &str) -> Option<bool> {
+    let (_, document) = yaml::objects(text).ok()?.into_iter().next()?;
+    let mut listed =
+        document["resources"].as_array().into_iter().flatten().filter_map(|item| item.as_str());
+    Some(listed.any(|item| item.trim_start_matches("./") == entry))
+}

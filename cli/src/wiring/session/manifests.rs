@@ -1,0 +1,180 @@
+//! Lets a verb work on manifests. It sees the store as it will be once they are applied, and its changes
+//! go to the files.
+
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use netenf_api::Mode;
+use netenf_objects::Index;
+use netenf_proposals::manifest;
+use netenf_proposals::merge::merge_leftover_proposal;
+use netenf_store::{Change, Resource, ResourceKey, Stored};
+use netenf_workflow::{Level, StoreView as _};
+
+use super::{Session, problem_message};
+use crate::args::{DryRun, GlobalArgs};
+use crate::error::CommandError;
+use crate::wiring::manifest::hook_copy::{self, Hook};
+use crate::wiring::manifest::{Edits, ManifestFolder};
+
+/// The manifests that a session changes.
+pub(super) struct Manifests {
+    folder: ManifestFolder,
+    /// The policies as the store has them.
+    running: BTreeMap<ResourceKey, Resource>,
+    /// The hooks among the objects that were read.
+    pub(super) hooks: RefCell<Vec<Hook>>,
+    /// Whether the command is for a whole namespace, so that the folder gets all of its policies.
+    is_for_namespace: Cell<bool>,
+}
+
+impl Session {
+    /// Opens the store, if there is one, with the manifests in `path` laid over it.
+    pub(super) fn open_manifests(
+        global: &GlobalArgs,
+        path: &Path,
+        dry_run: Option<DryRun>,
+    ) -> Result<Self, CommandError> {
+        let has_store = global.cluster.is_some() || global.folder().is_some();
+        let mut session = if has_store {
+            Self::open(global)?
+        } else {
+            Self { has_all_namespaces: true, ..Self::default() }
+        };
+        let folder = ManifestFolder::read(path)?;
+        global.reporter.send(folder.listing.diagnostics.iter().map(problem_message));
+        session.listing.diagnostics.clone_from(&folder.listing.diagnostics);
+
+        let stored = session.objects().iter().filter(|stored| !hook_copy::is_copy(&stored.object));
+        let mut objects: BTreeMap<_, _> =
+            stored.map(|stored| (stored.object.key(), stored.clone())).collect();
+        let running =
+            objects.iter().map(|(key, stored)| (key.clone(), stored.object.clone())).collect();
+        for file in folder.listing.objects.iter().filter(|file| !hook_copy::is_copy(&file.object)) {
+            lay_over(&mut objects, file);
+        }
+        let no_objects = Index::default();
+        let index = session.cluster_objects()?.unwrap_or(&no_objects);
+        let policies: Vec<_> = folder
+            .listing
+            .objects
+            .iter()
+            .filter_map(|file| objects.get(&file.object.key())?.object.as_policy().cloned())
+            .collect();
+        for policy in &policies {
+            let object =
+                Resource::from(netenf_reconcile::without_answered(policy, &policies, index));
+            objects.entry(object.key()).and_modify(|stored| stored.object = object);
+        }
+        session.listing.objects = objects.into_values().collect();
+        session.manifests = Some(Manifests {
+            folder,
+            running,
+            hooks: RefCell::default(),
+            is_for_namespace: Cell::default(),
+        });
+        session.for_change(dry_run)
+    }
+
+    /// Lets the next write add the policies of the namespace that the manifests lack.
+    pub(crate) fn include_whole_namespace(&self) {
+        self.manifests.iter().for_each(|manifests| manifests.is_for_namespace.set(true));
+    }
+
+    /// Fails if a manifest protects, and the cluster does not have that version of it.
+    pub(crate) fn require_applied(&self) -> Result<(), CommandError> {
+        let Some(Manifests { folder, running, .. }) = &self.manifests else { return Ok(()) };
+        let waiting = self.objects().iter().map(|stored| &stored.object).find(|object| {
+            self.namespace.as_ref().is_none_or(|name| *name == object.key().namespace)
+                && object.mode() == Some(Mode::Protect)
+                && running
+                    .get(&object.key())
+                    .is_none_or(|own| own.mode() != object.mode() || own.body() != object.body())
+        });
+        waiting.map_or(Ok(()), |object| {
+            Err(CommandError::negative(format!(
+                "nothing is confirmed: the {} in {} is not applied yet",
+                object.key(),
+                folder.path.display()
+            ))
+            .with_hint(
+                "commit it, wait for the sync, test your application, and repeat the command",
+            ))
+        })
+    }
+}
+
+impl Manifests {
+    /// Whether the policies of a namespace belong into this folder. Others may be in another repository.
+    pub(super) fn has_namespace(&self, session: &Session, namespace: &str) -> bool {
+        session.namespace.as_deref() == Some(namespace)
+            || self
+                .folder
+                .listing
+                .objects
+                .iter()
+                .any(|file| file.object.key().namespace == namespace)
+    }
+
+    pub(super) fn write(&self, session: &Session, changes: &[Change]) -> Result<(), CommandError> {
+        let changed = changes.iter().filter_map(Change::object);
+        if !changes.is_empty() && changed.clone().all(|object| object.as_proposal().is_some()) {
+            return Err(CommandError::negative(
+                "nothing was written: only proposals would change, and they have no manifests",
+            )
+            .with_hint("promote the namespace first"));
+        }
+        let whole = session.namespace.as_deref().filter(|_| self.is_for_namespace.get());
+        let mut edits = Edits::new();
+        for object in whole.into_iter().flat_map(|name| session.objects_in(name)).chain(changed) {
+            let (key, Some(policy)) = (object.key(), object.as_policy()) else { continue };
+            let new = manifest::update(self.folder.file(&key), policy);
+            edits.insert(hook_copy::key(&key), self.copy_for_hooks(&new, session));
+            edits.insert(key, Some(new));
+        }
+        if !session.is_dry_run() {
+            session.reporter.send(self.folder.write(edits)?.map(|text| Level::Info.message(text)));
+        }
+        Ok(())
+    }
+
+    /// The copy that the folder should have of a manifest.
+    fn copy_for_hooks(&self, manifest: &Resource, session: &Session) -> Option<Resource> {
+        let key = manifest.key();
+        let (existing, hooks) = (self.folder.file(&hook_copy::key(&key)), self.hooks.borrow());
+        let applied =
+            if session.store.is_some() { self.running.get(&key) } else { self.folder.file(&key) };
+        // Until something protects the namespace, nothing blocks a hook.
+        let is_blocking = session.store.is_none()
+            || self.running.iter().any(|(own, policy)| {
+                own.namespace == key.namespace && policy.mode() == Some(Mode::Protect)
+            });
+        let needing = hooks.iter().find(|hook| {
+            is_blocking && hook.needs(manifest, applied) && hook.needs(manifest, existing)
+        });
+        let is_spent =
+            self.is_for_namespace.get() && applied.is_some_and(|own| own.body() == manifest.body());
+        match (needing, existing) {
+            (_, Some(other)) if !hook_copy::is_copy(other) => Some(other.clone()),
+            (Some(hook), _) => Some(hook.copy(manifest)),
+            (None, copy) => copy.filter(|_| !is_spent).cloned(),
+        }
+    }
+}
+
+/// Replaces the policy or the proposal of a manifest.
+fn lay_over(objects: &mut BTreeMap<ResourceKey, Stored>, file: &Stored) {
+    let (key, Some(policy)) = (file.object.key(), file.object.as_policy()) else { return };
+    let proposal = objects.remove(&key.counterpart());
+    let promoted = || {
+        let proposal = proposal.as_ref()?.object.as_proposal()?;
+        let mut merged = merge_leftover_proposal(policy, proposal);
+        merged.metadata.creation_timestamp.clone_from(&proposal.metadata.creation_timestamp);
+        Some(merged)
+    };
+    let running =
+        objects.get(&key).and_then(|stored| stored.object.as_policy().cloned()).or_else(promoted);
+    let object = manifest::lay_over(running.as_ref().unwrap_or(policy), policy);
+    objects.insert(key, Stored { object, ..file.clone() });
+}

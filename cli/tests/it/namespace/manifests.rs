@@ -1,0 +1,161 @@
+//! The path of a namespace with `--output-dir`.
+
+use std::collections::BTreeMap;
+
+use rstest::rstest;
+use serde_json::{Value, json};
+
+use super::{MONITOR, PROTECT, run_printed, undecided, workload};
+use crate::environment::Environment;
+
+const TO_FILES: &str = "--output-dir git";
+const ANY_TIME: &str = "--min-window 0s --quiet-period 0s --accept restart,unverified";
+const INTO: &str = "-n shop --into git --cluster-state state.yaml";
+
+fn learned(network: &str) -> Environment {
+    let (environment, input) = match network {
+        "demo" => (Environment::of_demo(), "flows.jsonl --cluster-state state.yaml"),
+        _ => (
+            Environment::with_testdata(&format!("real/{network}")),
+            "flows.gz --cluster-state state.gz",
+        ),
+    };
+    environment.run_ok(&format!("learn --dir policies --input-file {input}"));
+    environment
+}
+
+/// Gives each question the printed `answer`, and protects the shop. Returns the IDs of the questions.
+fn protect(environment: &Environment, answer: &str, flags: &str) -> Vec<Value> {
+    environment.run_ok(&format!("{MONITOR} {flags}"));
+    let protect = format!("{PROTECT} {ANY_TIME} {flags}");
+    let rows = undecided(environment, &protect);
+    for row in &rows {
+        let command = row[answer].as_str().or(row["ack"].as_str()).unwrap();
+        let network = if row["ports"] == "443/TCP" { "198.51.100.0/24" } else { "172.30.0.0/24" };
+        run_printed(environment, &json!(command.replace("NETWORK", network)));
+    }
+    environment.run_ok(&protect);
+    rows.iter().map(|row| row["id"].clone()).collect()
+}
+
+fn policies(environment: &Environment, folder: &str) -> BTreeMap<String, Value> {
+    let files =
+        environment.files(folder).into_iter().filter(|(name, _)| name.ends_with(".policy.yaml"));
+    files.map(|(name, text)| (name, serde_saphyr::from_slice(&text).unwrap())).collect()
+}
+
+#[rstest]
+#[case("demo", "allow")]
+#[case("demo", "ack")]
+#[case("calico", "allow")]
+fn files_get_the_same_questions_and_policies(#[case] network: &str, #[case] answer: &str) {
+    let [direct, by_git] = [network; 2].map(learned);
+    let store = by_git.files("policies");
+    assert_eq!(protect(&direct, answer, ""), protect(&by_git, answer, TO_FILES));
+    assert!(by_git.files("policies") == store, "the store was changed");
+
+    let (expected, written) = (policies(&direct, "policies"), policies(&by_git, "git"));
+    assert!(by_git.files("git").keys().eq(expected.keys()), "{:?}", written.keys());
+    for (name, manifest) in &written {
+        assert_eq!(
+            (&manifest["spec"], manifest.get("status")),
+            (&expected[name]["spec"], None),
+            "{name}"
+        );
+    }
+    by_git.run_ok(&format!("{PROTECT} {ANY_TIME} {TO_FILES}"));
+    assert_eq!(policies(&by_git, "git"), written);
+}
+
+#[test]
+fn one_more_connection_changes_two_files_and_few_lines() {
+    let environment = learned("demo");
+    protect(&environment, "ack", TO_FILES);
+    let before = environment.files("git");
+    environment.run_ok(&format!("allow --from deployment/web --to statefulset/db:5432 {INTO}"));
+    let mut changed = environment.files("git");
+    changed.retain(|name, text| before[name] != *text);
+    let lines = |text: &[u8]| String::from_utf8_lossy(text).lines().count();
+    let added: usize = changed.iter().map(|(name, text)| lines(text) - lines(&before[name])).sum();
+    assert!(changed.len() == 2 && added <= 30, "{added} lines in {:?}", changed.keys());
+}
+
+#[rstest]
+#[case::argo_cd("argocd.argoproj.io/hook", "PreSync", 2)]
+#[case::helm("helm.sh/hook", "pre-upgrade", 2)]
+#[case::after_the_sync("argocd.argoproj.io/hook", "PostSync", 0)]
+fn the_rules_of_a_hook_are_applied_before_it(
+    #[case] key: &str,
+    #[case] event: &str,
+    #[case] copies: usize,
+) {
+    let environment = learned("demo");
+    environment.write("git/kustomization.yaml", "# The shop.\nresources:\n  - hook.yaml\n");
+    let mut hook = workload("Job", "migrate", &json!({"app": "migrate"}), &["db:5432"]);
+    hook["metadata"]["annotations"] = json!({key: event});
+    environment.write("git/hook.yaml", hook.to_string());
+    protect(&environment, "ack", TO_FILES);
+    environment.run_ok(&format!("allow --from job/migrate --to statefulset/db:5432 {INTO}"));
+
+    let (all, list) = (policies(&environment, "git"), environment.read("git/kustomization.yaml"));
+    assert!(
+        list.starts_with("# The shop.") && all.keys().all(|name| list.contains(name)),
+        "{list}"
+    );
+    let early: Vec<_> = all
+        .iter()
+        .filter(|(_, policy)| policy["metadata"]["annotations"][key].is_string())
+        .collect();
+    assert_eq!(early.len(), copies);
+    for (name, copy) in early {
+        assert_eq!(copy["spec"], all[&name.replace("-hook", "")]["spec"]);
+    }
+    assert!(environment.read("git/shop/job-migrate-egress.policy.yaml").contains("port: 53"));
+}
+
+#[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
+fn a_repository_alone_is_enough_for_a_new_hook() {
+    let environment = Environment::new();
+    let Some(shared) = netenf_testkit::shared() else { return };
+    let source = shared.join("reports/gitops/shop");
+    for name in [
+        "app.yaml",
+        "policies/shop/new-workloads-egress.policy.yaml",
+        "policies/shop/new-workloads-ingress.policy.yaml",
+    ] {
+        environment.write(&format!("shop/{name}"), std::fs::read(source.join(name)).unwrap());
+    }
+    environment.run_ok("allow --from job/migrate --to deployment/db:6379 -n shop --into shop");
+    let copy = environment.read("shop/policies/shop/job-migrate-egress-hook.policy.yaml");
+    assert!(["PreSync", "port: 53", "port: 6379"].iter().all(|part| copy.contains(part)), "{copy}");
+    assert!(environment.files("shop").keys().all(|name| !name.contains(".netenf")));
+}
+
+#[test]
+fn a_decision_in_a_manifest_can_be_changed() {
+    let environment = learned("demo");
+    let ids = protect(&environment, "ack", TO_FILES);
+    let mut ids = ids.iter().map(|id| id.as_str().unwrap());
+    let undone = ids.next().unwrap();
+    environment.run_ok(&format!("ack {undone} --undo -n shop --dir policies {TO_FILES}"));
+    for id in ids {
+        environment.run_ok(&format!("allow {id} -n shop --dir policies {TO_FILES}"));
+    }
+    let rows = undecided(&environment, &format!("{PROTECT} {TO_FILES}"));
+    assert!(rows.len() == 1 && rows[0]["id"] == undone, "{rows:?}");
+    assert!(!json!(policies(&environment, "git")).to_string().contains("kept-blocked"));
+}
+
+#[test]
+fn a_hand_written_policy_at_the_other_end_is_changed_too() {
+    let environment = learned("demo");
+    environment.run_ok(&format!(
+        "promote sts/db -n shop --protect --deny-uncovered all --dir policies {TO_FILES}"
+    ));
+    let spec = "spec:\n  podSelector: {matchLabels: {app: web}}\n  policyTypes: [Egress]\n";
+    environment.write("git/web.yaml", format!("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: web, namespace: shop}}\n{spec}"));
+    let call = "--from deployment/web --to statefulset/db:5432";
+    environment.run_ok(&format!("allow {call} {INTO}"));
+    environment.run_ok(&format!("check {call} -n shop -f git --cluster-state state.yaml"));
+}

@@ -1,0 +1,199 @@
+//! The manifests of a release. They are kept in memory, since a pipe can be read only once.
+
+use std::path::{Path, PathBuf};
+use std::{fmt, mem};
+
+use netenf_analysis::recorded_traffic::Overlay;
+use netenf_derive::backend::delivery::Tool;
+use netenf_derive::declared::{Declarations, Declared};
+use netenf_learn::ClusterLookup as _;
+use netenf_objects::Index;
+use netenf_objects::object::{Detail, RawEntry, parse_object, read_documents, take_items};
+use serde_json::Value;
+
+use crate::object_files::read_files;
+use crate::{ClusterObjects, LoadError, RenderArgs, Report, require_rendered};
+
+const FLAG: &str = "--filename";
+const HINT: &str = "nothing was changed; check the command that renders the manifests";
+
+/// The texts of `--filename`, of kustomizations and of a chart.
+#[derive(Default)]
+pub struct Manifests {
+    /// The name and the content of each.
+    texts: Vec<(String, Vec<u8>)>,
+    /// The flags that name them in a suggested command of the same verb.
+    pub(crate) flags: Vec<String>,
+    /// Whether another command can read them by these flags. Otherwise it needs them in a pipe.
+    are_files: bool,
+    count: usize,
+    has_running_objects: bool,
+    /// The first object that is not whole.
+    fault: Option<String>,
+}
+
+impl Manifests {
+    pub(crate) fn read(
+        files: &[PathBuf],
+        rendered: &RenderArgs,
+        namespace: &str,
+        report: Report,
+    ) -> Result<Self, LoadError> {
+        let is_lasting =
+            |path: &PathBuf| path != Path::new("-") && (path.is_file() || path.is_dir());
+        let are_files = rendered.is_empty() && files.iter().all(is_lasting);
+        let mut all = Self { flags: rendered.flags(), are_files, ..Self::default() };
+        for path in files {
+            require_rendered(path, Some(FLAG))?;
+            all.flags.extend(["-f".to_owned(), path.display().to_string()]);
+            read_files(path, FLAG, &mut |location, reader| {
+                let mut text = Vec::new();
+                reader.read_to_end(&mut text)?;
+                // Renderers end their output with a line break, unless it is JSON.
+                if !is_lasting(path) && text.last().is_some_and(|last| !b"\n}]".contains(last)) {
+                    all.fault.get_or_insert(format!("{location} ends without a line break"));
+                }
+                all.add_text(location.to_owned(), text);
+                Ok(())
+            })?;
+        }
+        for renderer in rendered.renderers(namespace) {
+            all.add_text(renderer.name(), renderer.for_upgrade().run(report)?);
+        }
+        if all.count == 0 {
+            all.require_whole()?;
+            return Err(
+                LoadError::failed(format!("{FLAG} has no Kubernetes objects")).with_hint(HINT)
+            );
+        }
+        Ok(all)
+    }
+
+    /// The flags by which `allow` and `ack` read them; `None` if these need them in a pipe.
+    pub fn file_flags(&self) -> Option<&[String]> {
+        self.are_files.then_some(&self.flags)
+    }
+
+    /// Whether they were saved from a cluster, and so are no release.
+    pub const fn is_snapshot(&self) -> bool {
+        self.has_running_objects
+    }
+
+    /// Fails if they are cut off or invalid. The connections of the missing part would be blocked.
+    pub fn require_whole(&self) -> Result<(), LoadError> {
+        let Some(fault) = &self.fault else { return Ok(()) };
+        Err(LoadError::failed(format!("the manifests are cut off or invalid: {fault}"))
+            .with_hint(HINT))
+    }
+
+    /// Applies them to the objects of a cluster, and removes none of these.
+    pub fn lay_over(&self, index: &mut Index, running: Declarations, namespace: &str) -> Overlay {
+        let (deployed, mut objects) = (index.deployed(), ClusterObjects::default());
+        objects.index = mem::take(index);
+        objects.declarations = Some(Declarations::new(Some(namespace)));
+        self.add_to(&mut objects, Some(namespace));
+        *index = objects.index;
+        index.roll_out(deployed);
+        let Some(mut declarations) = objects.declarations else { return Overlay::default() };
+        let workloads = declarations.names().filter(|name| index.has_workload(name)).collect();
+        let renamed = declarations.renamed(&running);
+        declarations.apply_to(running);
+        let Declared { connections: declared, unchecked, .. } = declarations.to_expected(index);
+        Overlay { workloads, renamed, declared, unchecked }
+    }
+
+    /// The workloads that run before the others are applied.
+    pub fn hooks(&self, namespace: &str) -> Vec<(netenf_learn::Workload, Tool)> {
+        let mut objects = ClusterObjects::default();
+        objects.declarations = Some(Declarations::new(Some(namespace)));
+        self.add_to(&mut objects, Some(namespace));
+        objects.declarations.map(|declarations| declarations.hooks()).unwrap_or_default()
+    }
+
+    pub(crate) fn add_to(&self, objects: &mut ClusterObjects, namespace: Option<&str>) {
+        for (location, text) in &self.texts {
+            // Its errors are in `fault`.
+            drop(objects.read_text(location, &mut text.as_slice(), namespace));
+        }
+    }
+
+    fn add_text(&mut self, location: String, text: Vec<u8>) {
+        // Helm prints what it has pulled before the objects, so other text counts only after them.
+        let (known, mut rest) = (self.count, None);
+        let result =
+            read_documents(
+                &location,
+                text.as_slice(),
+                Detail::Declared,
+                &mut |entry| match entry {
+                    RawEntry::Document { line, value }
+                        if !value["kind"].is_string() && value.get("apiVersion").is_none() =>
+                    {
+                        rest = Some(format!("{location}, line {line}: not a Kubernetes object"));
+                    }
+                    RawEntry::Document { line, mut value } => {
+                        rest = None;
+                        for object in take_items(&mut value).unwrap_or_else(|| vec![value]) {
+                            self.add_object(&format!("{location}, line {line}"), object);
+                        }
+                    }
+                    RawEntry::Ignored(_) => {}
+                    RawEntry::Broken(problem) => {
+                        self.fault
+                            .get_or_insert(format!("{}: {}", problem.location, problem.message));
+                    }
+                },
+            );
+        let unread = result.err().map(|error| format!("{location}: {error}"));
+        self.fault = self.fault.take().or(unread).or(rest.filter(|_| self.count > known));
+        self.texts.push((location, text));
+    }
+
+    fn add_object(&mut self, place: &str, object: Value) {
+        let kind = object["kind"].as_str().unwrap_or_default().to_owned();
+        let is_running_pod = kind == "Pod" && object["metadata"]["ownerReferences"].is_array();
+        self.has_running_objects |= kind == "Node" || is_running_pod;
+        self.count += 1;
+        if self.fault.is_none() && !self.has_running_objects {
+            let missing =
+                missing_field(&kind, &object).map(|field| format!("the object has no {field}"));
+            let problem = missing.or_else(|| parse_object(&kind, object).err());
+            self.fault = problem.map(|problem| format!("{place}: {problem}"));
+        }
+    }
+}
+
+/// The texts may have Secrets.
+impl fmt::Debug for Manifests {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_struct("Manifests").field("flags", &self.flags).finish_non_exhaustive()
+    }
+}
+
+/// A field without which the API server refuses the object.
+fn missing_field(kind: &str, object: &Value) -> Option<&'static str> {
+    let (metadata, spec) = (&object["metadata"], &object["spec"]);
+    if kind.is_empty() {
+        return Some("kind");
+    }
+    if !metadata["name"].is_string() && !metadata["generateName"].is_string() {
+        return Some("metadata.name");
+    }
+    let pod = match (object["apiVersion"].as_str()?, kind) {
+        ("v1", "Service") => {
+            let is_whole = spec["ports"][0]["port"].is_number()
+                || spec["clusterIP"] == "None"
+                || spec["externalName"].is_string();
+            return (!is_whole).then_some("spec.ports");
+        }
+        ("v1", "Pod") => spec,
+        ("batch/v1", "CronJob") => &spec["jobTemplate"]["spec"]["template"]["spec"],
+        ("batch/v1", "Job") | ("apps/v1", "DaemonSet" | "Deployment" | "StatefulSet") => {
+            &spec["template"]["spec"]
+        }
+        _ => return None,
+    };
+    let last = pod["containers"].as_array().and_then(|containers| containers.last());
+    last.is_none_or(|container| !container["image"].is_string())
+        .then_some("container with an image")
+}

@@ -1,0 +1,35 @@
+//! Finds the workloads that our default-deny does not select.
+
+use std::collections::BTreeSet;
+
+use netenf_policy::PolicyObject;
+use netenf_proposals::default_deny::DefaultDeny;
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::text::{Place, Subcommand, describe_missed};
+
+use super::Audit;
+use crate::report::{Check, Severity};
+
+pub(super) fn check(audit: &mut Audit<'_>) {
+    let (cluster, mut reported) = (audit.cluster, BTreeSet::new());
+    let resources = cluster.input.context.resources;
+    for resource in resources {
+        let Some(closing) = resource.as_policy().and_then(DefaultDeny::of) else { continue };
+        let missed = closing
+            .missed_workloads(resources.iter().filter_map(Resource::as_policy), cluster.index);
+        let (key, Some(message)) = (resource.key(), describe_missed(&missed)) else { continue };
+        if cluster.input.reports(Some(&key.namespace)) && reported.insert(message.clone()) {
+            let command =
+                Subcommand::Promote.with([&format!("namespace/{}", key.namespace), "--protect"]);
+            let fix = format!(
+                "close them with {}",
+                command.with(&cluster.input.store_flags).line(&Place::default())
+            );
+            let object = PolicyObject::namespaced(key.kind.as_str(), &key.namespace, &key.name);
+            let finding = audit.add((Check::NotEnforced, Severity::High), &object, (message, fix));
+            finding
+                .workloads
+                .extend(missed.iter().filter_map(|workload| cluster.position(workload)));
+        }
+    }
+}

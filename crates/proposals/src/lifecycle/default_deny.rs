@@ -1,0 +1,214 @@
+//! Which pods the default-deny of a namespace selects.
+//!
+//! Its spec selects every pod. A workload in monitor mode has no rules in force and would be cut off,
+//! so the NetworkPolicies leave it out. No spec changes for that, and no sync from Git undoes it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_api::metadata::{
+    DEFAULT_DENY_EGRESS, DEFAULT_DENY_INGRESS, LEFT_OPEN_ANNOTATION, PART_INFIX, default_deny_of,
+};
+use netenf_api::{Direction, Mode, WorkloadNetworkPolicy};
+use netenf_learn::name::short_hash;
+use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::{Index, translation};
+use netenf_policy::{Condition, Operator, PodSet, Policy, Requirement, Selector};
+
+use crate::backend::Body;
+use crate::lifecycle::Resource;
+use crate::render;
+
+/// The most NetworkPolicies of one default-deny.
+pub const MAX_PARTS: usize = 64;
+
+/// The policy for all pods of a namespace, in one direction.
+#[derive(Debug, Clone, Copy)]
+pub struct DefaultDeny<'a> {
+    /// The stored object.
+    pub policy: &'a WorkloadNetworkPolicy,
+    direction: Direction,
+}
+
+/// The name of the default-deny for a direction.
+pub const fn name(direction: Direction) -> &'static str {
+    match direction {
+        Direction::Egress => DEFAULT_DENY_EGRESS,
+        Direction::Ingress => DEFAULT_DENY_INGRESS,
+    }
+}
+
+/// Whether the object is a default-deny, or the proposal that one was demoted to.
+pub fn is_default_deny(object: &Resource) -> bool {
+    object.target_ref().is_none()
+        && object.metadata().name.as_deref().and_then(default_deny_of).is_some()
+}
+
+/// Whether a default-deny among `objects` protects the namespace.
+pub fn has_default_deny(objects: &[Resource], namespace: &str) -> bool {
+    objects.iter().any(|object| {
+        is_default_deny(object)
+            && object.mode() == Some(Mode::Protect)
+            && object.key().namespace == namespace
+    })
+}
+
+/// The pod selector of a policy for the backend `kubernetes`.
+pub fn pods_of(policy: &WorkloadNetworkPolicy) -> Option<Selector> {
+    let written = policy.spec.kubernetes.as_ref()?.pod_selector.as_ref();
+    Some(written.map(|pods| translation::selector(pods).0).unwrap_or_default())
+}
+
+/// Takes `pods` out of the evaluated form of a default-deny.
+pub fn exclude(model: &mut Policy, pods: impl IntoIterator<Item = Selector>) {
+    let namespace = model.object.key().0;
+    let sets = pods.into_iter().map(|pods| Condition::Pods(PodSet::in_namespace(namespace, pods)));
+    let sets: Vec<_> = sets.collect();
+    if !sets.is_empty() {
+        let outside = Condition::Not(Box::new(Condition::Any(sets)));
+        let all = model.condition.as_deref().cloned().into_iter().chain([outside]);
+        model.condition = Some(Condition::all(all).into());
+    }
+}
+
+/// Limits `model`, if it is a default-deny, to the pods that have no policy among `ours`, which are
+/// those of its namespace. A denial then
+/// belongs to the policy that needs the rule.
+pub fn limit_to_other_pods<'a>(
+    model: &mut Arc<Policy>,
+    ours: impl Iterator<Item = &'a Arc<Policy>>,
+) {
+    if default_deny_of(&model.object.name).is_none() {
+        return;
+    }
+    let neighbors = ours.filter(|other| {
+        let shares_side = |side| model.rules(side).and(other.rules(side)).is_some();
+        other.object.name != model.object.name
+            && other.tier == model.tier
+            && netenf_policy::Direction::BOTH.into_iter().any(shares_side)
+    });
+    let pods = neighbors.map(|other| other.subject.pods.clone()).filter(|pods| !pods.is_empty());
+    let pods: BTreeSet<_> = pods.collect();
+    exclude(Arc::make_mut(model), pods);
+}
+
+impl<'a> DefaultDeny<'a> {
+    /// `None` for any other policy.
+    pub fn of(policy: &'a WorkloadNetworkPolicy) -> Option<Self> {
+        let own = policy.metadata.name.as_deref().filter(|_| policy.spec.target_ref.is_none())?;
+        let direction = [Direction::Egress, Direction::Ingress]
+            .into_iter()
+            .find(|direction| name(*direction) == own)?;
+        Some(Self { policy, direction })
+    }
+
+    /// The pods of the proposals that it leaves open, by the names of these.
+    pub fn open_proposals(self) -> BTreeMap<String, Selector> {
+        let text =
+            self.policy.metadata.annotations.as_ref().and_then(|all| all.get(LEFT_OPEN_ANNOTATION));
+        let written: BTreeMap<String, LabelSelector> =
+            text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or_default();
+        let selectors =
+            written.into_iter().map(|(name, pods)| (name, translation::selector(&pods).0));
+        selectors.filter(|(_, pods)| !pods.is_empty()).collect()
+    }
+
+    /// The policy with other [`Self::open_proposals`].
+    pub fn with_open_proposals(self, proposals: &BTreeMap<String, Selector>) -> Resource {
+        let written: BTreeMap<_, _> =
+            proposals.iter().map(|(name, pods)| (name, render::selector(pods))).collect();
+        let text = serde_json::to_string(&written).ok().filter(|_| !written.is_empty());
+        let mut changed = Resource::from(self.policy.clone());
+        changed.set_annotation(LEFT_OPEN_ANNOTATION, text);
+        changed
+    }
+
+    /// The pods of `other`, if that is the policy of a workload in the same namespace and direction.
+    pub fn pods_of_neighbor(self, other: &WorkloadNetworkPolicy) -> Option<Selector> {
+        if other.metadata.namespace != self.policy.metadata.namespace
+            || DefaultDeny::of(other).is_some()
+        {
+            return None;
+        }
+        let direction = other.spec.direction.or_else(|| Body::of_policy(&other.spec)?.direction());
+        pods_of(other)
+            .filter(|pods| !pods.is_empty() && direction.is_none_or(|own| own == self.direction))
+    }
+
+    /// The pods that a person has opened: those of open proposals, and of the monitored and suspended
+    /// ones among `policies`.
+    pub fn open_pods<'b>(
+        self,
+        policies: impl IntoIterator<Item = &'b WorkloadNetworkPolicy>,
+    ) -> BTreeSet<Selector> {
+        let (mut proposals, mut open) = (self.open_proposals(), BTreeSet::new());
+        for policy in policies {
+            let Some(pods) = self.pods_of_neighbor(policy) else { continue };
+            proposals.remove(policy.metadata.name.as_deref().unwrap_or_default());
+            if policy.mode_in_force() == Mode::Monitor {
+                open.insert(pods);
+            }
+        }
+        open.extend(proposals.into_values());
+        open
+    }
+
+    /// The pods that at most `limit` NetworkPolicies leave out: the `open` ones if that is possible,
+    /// and else all that share one label with them.
+    pub fn excluded(self, open: &BTreeSet<Selector>, limit: usize) -> BTreeSet<Selector> {
+        match self.pods().without(open, limit) {
+            Some(_) => open.clone(),
+            None => Selector::widened(open),
+        }
+    }
+
+    /// A policy for each of its NetworkPolicies. There is always a first one, which has its name.
+    pub fn parts(self, open: &BTreeSet<Selector>, limit: usize) -> Vec<WorkloadNetworkPolicy> {
+        let whole = self.pods();
+        let mut selectors = whole.without(&self.excluded(open, limit), limit).unwrap_or_default();
+        if selectors == [whole] {
+            return vec![self.policy.clone()];
+        }
+        if selectors.is_empty() {
+            let contradiction = [Operator::Exists, Operator::DoesNotExist]
+                .map(|operator| Requirement { key: "app".into(), operator });
+            selectors.push(Selector { requirements: contradiction.into(), ..Selector::default() });
+        }
+        let parts = selectors.iter().map(render::selector).enumerate().map(|(position, pods)| {
+            let mut part = self.policy.clone();
+            // A further part never changes its pods, so none is unselected while parts are replaced.
+            if position > 0 {
+                let hash = short_hash(&serde_json::json!(pods).to_string());
+                part.metadata.name = Some(format!("{}{PART_INFIX}{hash}", name(self.direction)));
+            }
+            part.spec.kubernetes.get_or_insert_default().pod_selector = Some(pods);
+            part
+        });
+        parts.collect()
+    }
+
+    /// The workloads that are open because neither its spec nor one of `policies` selects them.
+    /// Version 0.3 wrote such specs.
+    pub fn missed_workloads<'b>(
+        self,
+        policies: impl IntoIterator<Item = &'b WorkloadNetworkPolicy>,
+        index: &Index,
+    ) -> Vec<Workload> {
+        let mut selectors = vec![self.pods()];
+        if selectors[0].is_empty() || self.policy.mode_in_force() == Mode::Monitor {
+            return Vec::new();
+        }
+        selectors.extend(policies.into_iter().filter_map(|policy| self.pods_of_neighbor(policy)));
+        let namespace = self.policy.metadata.namespace.as_deref().unwrap_or_default().into();
+        let missed = index.workload_labels(&namespace).filter(|(workload, labels)| {
+            !index.is_host_network(workload) && !selectors.iter().any(|pods| pods.matches(labels))
+        });
+        missed.map(|(workload, _)| workload.clone()).collect()
+    }
+
+    /// The selector in its spec.
+    pub fn pods(self) -> Selector {
+        pods_of(self.policy).unwrap_or_default()
+    }
+}

@@ -1,0 +1,103 @@
+//! Which pods are open, and the events that open single ones.
+
+use std::sync::Arc;
+
+use netenf_api::{Direction, Mode};
+use netenf_proposals::default_deny::is_default_deny;
+use netenf_proposals::lifecycle::{DemotionTarget, Resource};
+use netenf_proposals::render::learned_direction;
+use netenf_workflow::{self as workflow, StoreView as _};
+
+use super::Life;
+use crate::world::{DEPLOYMENTS, LATER, labels};
+
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Opening {
+    Demote,
+    /// It is resumed at once.
+    Suspend,
+    /// A sync changes only the modes.
+    Git,
+}
+
+impl Life {
+    pub(super) fn open(&mut self, name: &str, opening: Opening) {
+        self.follow_until(Self::is_protected);
+        let view = self.view();
+        let own: Vec<_> =
+            view.objects().iter().filter(|stored| is_for(&stored.object, name)).collect();
+        match opening {
+            Opening::Demote => {
+                self.write(workflow::demote(&view, &own, Some(DemotionTarget::Monitor)).unwrap());
+            }
+            Opening::Suspend => {
+                let plan = workflow::suspend(&view, &own, &view.traffic.index).unwrap();
+                assert!(!plan.has_errors(), "the way back works: {:?}", plan.follow_ups);
+                self.write(plan);
+                self.write(workflow::resume(&Vec::from_iter(self.view().objects())).unwrap());
+            }
+            Opening::Git => {
+                for mut policy in own.iter().filter_map(|stored| stored.object.as_policy()).cloned()
+                {
+                    policy.spec.mode = Mode::Monitor;
+                    self.store.replace(policy.into());
+                }
+                self.reconcile();
+            }
+        }
+    }
+
+    /// The second database takes its policies with it, and must not leave its labels open.
+    pub(super) fn remove(&mut self, name: &str) {
+        self.wait(100);
+        self.world.remove(name);
+        self.index = Arc::new(self.world.index());
+        let own = self.policies().filter(|policy| name == "db2" && is_for(policy, name));
+        for key in own.map(Resource::key).collect::<Vec<_>>() {
+            self.store.delete_policy(&key);
+        }
+        self.reconcile();
+    }
+
+    /// A pod has the mode of its own policy, or else that of the default-deny.
+    pub(super) fn check_isolation(&self) {
+        for direction in [Direction::Egress, Direction::Ingress] {
+            let policies =
+                || self.policies().filter(|policy| policy.direction() == Some(direction));
+            let closing = policies().find(|policy| is_default_deny(policy));
+            assert!(
+                closing.is_some() || !self.is_protected(),
+                "closed means every pod: no default-deny"
+            );
+            for name in DEPLOYMENTS.into_iter().chain(LATER).chain(["migrate", "backup"]) {
+                let deciding = policies().find(|policy| is_for(policy, name)).or(closing);
+                let is_isolated = self.store.network.isolates(name, learned_direction(direction));
+                if deciding.and_then(Resource::mode_in_force) == Some(Mode::Protect) {
+                    assert!(is_isolated, "closed means every pod: {name} is open");
+                } else {
+                    assert!(!is_isolated, "the way back works: {name} is closed");
+                }
+            }
+        }
+    }
+
+    /// What is the same before and after the agent's writes is so between them too.
+    pub(super) fn check_transitions(&self) {
+        let [first, between @ .., last] = &self.store.verdicts[..] else { return };
+        for (position, verdict) in
+            first.iter().enumerate().filter(|(position, verdict)| last[*position] == **verdict)
+        {
+            let is_steady = between.iter().all(|verdicts| verdicts[position] == *verdict);
+            assert!(
+                is_steady,
+                "an interruption changes nothing: verdict {position} was not {verdict} for a moment"
+            );
+        }
+    }
+}
+
+fn is_for(object: &Resource, name: &str) -> bool {
+    object.target_ref().is_some_and(|target| {
+        target.name == name || (name.starts_with("seed") && labels(&target.name) == labels(name))
+    })
+}

@@ -1,0 +1,164 @@
+//! Prepares a protected namespace for its next release.
+//!
+//! It only adds policies and rules, and changes no mode. So the old version and a rollback keep
+//! working, and an interrupted command can be repeated.
+
+use std::collections::BTreeSet;
+
+use netenf_analysis::preflight::{self, CheckName};
+use netenf_analysis::query::qualified_name;
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Release, subject};
+use netenf_analysis::unchecked::UncheckedKind;
+use netenf_api::Mode;
+
+use netenf_learn::wording::list_some;
+use netenf_learn::{ClusterLookup as _, Direction};
+use netenf_proposals::lifecycle::{Resource, Verb};
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, text};
+
+use super::{NamespacePlan, summary};
+use crate::default_deny::{self, is_default_deny};
+use crate::message::{Level, RequestError, UserMessage};
+use crate::own_policy::{self, pods_of};
+use crate::peer_selector::is_for;
+use crate::plan::Plan;
+use crate::promote::PromoteRequest;
+use crate::release_policies::policies_for_release;
+use crate::store_view::StoreView;
+use crate::table::{Connection, Evaluation};
+
+/// Creates the policies of the new workloads, unless a new connection is undecided.
+pub(super) fn prepare(
+    store: &impl StoreView,
+    request: &PromoteRequest,
+    traffic: &RecordedTraffic,
+    release: &Release,
+) -> Result<NamespacePlan, RequestError> {
+    let (new, index) = (policies_for_release(store, traffic)?, &traffic.index);
+    // The other end of a connection may be in any namespace.
+    let stored = store
+        .objects()
+        .iter()
+        .map(|stored| &stored.object)
+        .filter(|object| object.as_policy().is_some());
+    let all: Vec<_> = stored
+        .filter(|policy| !is_default_deny(policy) || policy.mode() == Some(Mode::Protect))
+        .chain(&new)
+        .collect();
+    let Evaluation { table, outlook, .. } =
+        Evaluation::of_release(&all, store.objects(), traffic, release);
+    let undecided = table.questions();
+
+    let mut plan = Plan::default();
+    for policy in all.iter().filter(|policy| policy.key().namespace == release.namespace) {
+        let is_new = store.find(&policy.key()).is_none();
+        let mut checks = outlook.checks(policy, &[], &table.kept_blocked);
+        checks.retain(|check| {
+            [CheckName::Blocked, CheckName::Declared].contains(&check.name)
+                || (is_new && check.name == CheckName::Sidecar)
+        });
+        preflight::accept_failures(&mut checks, &request.requirements);
+        plan.checks.push((policy.key(), checks));
+    }
+    plan.warnings.extend(summary::shared_labels(store, index, &new));
+    plan.warnings.extend(summary::warnings(index, &Vec::from_iter(&new), &undecided));
+    plan.warnings.extend(warn_of_inherited_rules(store, traffic, release, &undecided));
+    plan.warnings.extend(warn_of_unknown_servers(release));
+    let missed = default_deny::missed_workloads(store, &release.namespace, &new, index);
+    plan.warnings.extend(missed.map(|text| Level::Warning.message(text)));
+    plan.warnings.extend(warn_of_open_workloads(store, &release.namespace));
+    if undecided.is_empty() && !plan.has_errors() {
+        for policy in new {
+            let text = format!("created for {}", text::peer(&subject(&policy)));
+            plan.add_result(policy.key(), text);
+            plan.write(store, policy, Verb::Promote, "for a new workload");
+        }
+    }
+    Ok(NamespacePlan { plan, undecided, is_release: true, ..NamespacePlan::default() })
+}
+
+/// Fails for a chart that was rendered for another namespace. Nothing would seem to be new.
+pub(super) fn require_namespace(release: &Release) -> Result<(), RequestError> {
+    let Release { namespace, workloads, other_namespaces, .. } = release;
+    let wrong =
+        other_namespaces.iter().find(|other| workloads.is_empty() || &***other == "default");
+    wrong.map_or(Ok(()), |other| {
+        Err(RequestError::new(
+            format!(
+                "the manifests have workloads for the namespace {other}, and not for {namespace}"
+            ),
+            format!("render them for {namespace}, as helm template -n {namespace} does"),
+        ))
+    })
+}
+
+fn warn_of_open_workloads(store: &impl StoreView, namespace: &str) -> Option<UserMessage> {
+    let open =
+        store.objects_in(namespace).filter(|policy| policy.mode_in_force() == Some(Mode::Monitor));
+    let names: Vec<_> = open.map(|policy| policy.key().name).collect();
+    names.first()?;
+    Some(Level::Warning.message(format!(
+        "a release changes no mode, so these still block nothing: {}",
+        list_some(names, 5)
+    )))
+}
+
+/// Names the new workloads that the policies of others select. Another run of a Job is not new.
+fn warn_of_inherited_rules(
+    store: &impl StoreView,
+    traffic: &RecordedTraffic,
+    release: &Release,
+    undecided: &[Connection],
+) -> Vec<UserMessage> {
+    let new = release.workloads.iter().filter(|(workload, former)| {
+        // A hook is new in each release.
+        let is_asked = undecided.iter().any(|row| row.workload().as_ref() == Some(workload));
+        former.is_none() && (is_asked || !workload.is_short_lived())
+    });
+    let warnings = new.filter_map(|(workload, _)| {
+        let (peer, labels) = (own_policy::peer_of(workload), traffic.index.labels(workload)?);
+        let selecting = store.objects_in(&release.namespace).filter(|policy| {
+            policy.as_policy().is_some()
+                && policy.target_ref().is_some()
+                && pods_of(policy).matches(&labels)
+        });
+        let is_own = |policy: &Resource| {
+            is_for(policy, &peer) || (&*workload.kind == "Job" && subject(policy).kind == peer.kind)
+        };
+        if selecting.clone().any(is_own) {
+            return None;
+        }
+        let others: BTreeSet<_> = selecting.map(|policy| text::peer(&subject(policy))).collect();
+        others.first()?;
+        Some(format!(
+            "{} has the labels of {}, so they share these policies and their rules",
+            qualified_name(workload),
+            list_some(others, 5)
+        ))
+    });
+    warnings.map(|text| Level::Warning.message(text)).collect()
+}
+
+/// Names the new settings that may be addresses, such as those in a Secret of the cluster.
+fn warn_of_unknown_servers(release: &Release) -> Option<UserMessage> {
+    let unknown = release.unchecked.iter().filter(|call| {
+        call.direction == Direction::Egress
+            && call.kind != UncheckedKind::Mesh
+            && call.stand_ins.is_empty()
+            && release.workloads.contains_key(&call.workload)
+    });
+    let places: BTreeSet<_> = unknown.map(|call| &call.place).collect();
+    places.first()?;
+    let text = format!(
+        "the manifests do not show which servers these name, so they may be blocked: {}",
+        list_some(places, 5)
+    );
+    let command =
+        Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT", "-f", "MANIFESTS"]);
+    Some(
+        Level::Warning
+            .message(text)
+            .with_hint(advice!["allow each with ", command.in_namespace(&release.namespace)]),
+    )
+}

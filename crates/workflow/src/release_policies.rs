@@ -1,0 +1,81 @@
+//! The policies that the new and the relabeled workloads of a release need.
+
+use netenf_analysis::recorded_traffic::{RecordedTraffic, Release};
+use netenf_api::Mode;
+use netenf_learn::ClusterLookup as _;
+use netenf_proposals::lifecycle::Resource;
+
+use crate::default_deny::{self, is_default_deny};
+use crate::message::RequestError;
+use crate::new_policy::{self, Infrastructure, closing_policy, directions};
+use crate::own_policy::{self, pods_of};
+use crate::store_view::StoreView;
+
+/// Whether the namespace has been protected as a whole. Single workloads may have been opened since.
+pub fn is_protected(store: &impl StoreView, namespace: &str) -> bool {
+    let (closing, others): (Vec<_>, Vec<_>) = store
+        .objects_in(namespace)
+        .filter(|object| !object.is_ignored())
+        .partition(|object| is_default_deny(object));
+    let protects = |object: &&Resource| object.mode() == Some(Mode::Protect);
+    closing.iter().any(protects) || (!others.is_empty() && others.iter().all(protects))
+}
+
+/// The policies that the workloads of the release lack. They allow only what each pod needs.
+pub(crate) fn policies_for_release(
+    store: &impl StoreView,
+    traffic: &RecordedTraffic,
+) -> Result<Vec<Resource>, RequestError> {
+    let mut new = Vec::new();
+    let Some(Release { namespace, workloads, .. }) = &traffic.release else { return Ok(new) };
+    let Some(backend) = store.objects_in(namespace).next().map(Resource::backend) else {
+        return Ok(new);
+    };
+    let (index, protects) = (&traffic.index, is_protected(store, namespace));
+    let infrastructure = Infrastructure::new(store, index);
+    for (workload, former) in workloads.iter().filter(|(workload, _)| &*workload.kind != "Pod") {
+        let (peer, labels) =
+            (own_policy::peer_of(workload), index.labels(workload).unwrap_or_default());
+        for &direction in directions(backend) {
+            let Ok(mut policy) = closing_policy(index, workload, backend, direction) else {
+                continue;
+            };
+            let own =
+                own_policy::find(store.objects_in(namespace).chain(&new), index, &peer, direction);
+            let is_wanted = match own {
+                Some(own) if own.as_proposal().is_some() => {
+                    default_deny::closes_pods_of(store, &policy)
+                }
+                Some(own) => {
+                    // Otherwise it may select the pods by a label that they get from the cluster.
+                    let is_by_template = workload.is_short_lived()
+                        || former.as_ref().is_none_or(|former| pods_of(own).matches(former));
+                    is_by_template && !pods_of(own).matches(&labels)
+                }
+                // One that runs and is open has to be monitored first.
+                None => {
+                    former.is_none()
+                        || &*workload.kind == "Job"
+                        || default_deny::closes_pods_of(store, &policy)
+                }
+            };
+            let is_open = own.is_some_and(|own| {
+                own.mode_in_force() != Some(Mode::Protect)
+                    && !default_deny::closes_pods_of(store, own)
+            });
+            if !is_wanted {
+                continue;
+            }
+            new_policy::avoid_stored_name(store, workload, &mut policy);
+            infrastructure.add_to(&mut policy);
+            if store.find(&policy.key()).is_none() {
+                new.push(if protects && !is_open {
+                    default_deny::protecting(store, index, policy)?
+                } else {
+                    policy
+                });
+            }
+        }
+    }
+    Ok(new)
+}

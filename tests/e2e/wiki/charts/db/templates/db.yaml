@@ -1,0 +1,1 @@
+{{ include "server" (dict "root" . "name" "db" "service" "db") }}

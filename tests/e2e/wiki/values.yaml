@@ -1,0 +1,4 @@
+# The name of the web server's Deployment.
+web: web
+migration: false
+search: false
