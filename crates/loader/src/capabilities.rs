@@ -9,6 +9,7 @@ use netenf_objects::object::{Detail, PolicyKind, RawEntry, read_documents, take_
 use serde_json::Value;
 
 use crate::object_files::read_files;
+use crate::repository::Templates;
 
 /// The kinds of every cluster. By itself, `helm template` knows only their API versions.
 const BUILT_IN: [(&str, &str); 17] = [
@@ -110,14 +111,20 @@ impl Capabilities {
     }
 
     /// What the cluster may have instead, each with the doubt about a chart that depends on it.
-    pub(crate) fn alternatives(&self) -> Vec<(Self, &'static str)> {
-        let (mut all, mut other) = (Vec::new(), self.clone());
+    pub(crate) fn alternatives(&self, templates: &Templates) -> Vec<(Self, &'static str)> {
+        let mut all = Vec::new();
+        if !templates.may_read_capabilities() {
+            return all;
+        }
         if !self.is_complete {
-            other.add_policies(|_| true);
-            all.push((
-                other,
-                "its policies depend on an API that the files neither use nor define",
-            ));
+            let (mut with_policies, mut with_tested) = (self.clone(), self.clone());
+            with_policies.add_policies(|_| true);
+            with_tested
+                .apis
+                .extend(templates.tested_apis.iter().filter(|api| !is_removed(api)).cloned());
+            let doubt = "its policies depend on an API that the files neither use nor define";
+            let others = [with_policies, with_tested].into_iter().filter(|other| other != self);
+            all.extend(others.map(|other| (other, doubt)));
         }
         if self.version.is_none() {
             let oldest = Self { version: Some(OLDEST_VERSION.to_owned()), ..self.clone() };
@@ -185,4 +192,12 @@ impl Capabilities {
     fn add(&mut self, version: &str, kind: &str) {
         self.apis.extend([version.to_owned(), format!("{version}/{kind}")]);
     }
+}
+
+/// Whether it is an early version of a built-in API. Charts test for these to support old clusters.
+fn is_removed(api: &str) -> bool {
+    let Some((group, version)) = api.split_once('/') else { return false };
+    let is_built_in = group == "extensions"
+        || BUILT_IN.iter().any(|(known, _)| known.split('/').next() == Some(group));
+    is_built_in && (version.contains("alpha") || version.contains("beta"))
 }

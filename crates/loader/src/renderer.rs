@@ -9,7 +9,7 @@ use netenf_objects::index::UncertainRelease;
 
 use crate::capabilities::{Capabilities, Destination};
 use crate::error::LoadError;
-use crate::repository::{Release, RepositoryArgs};
+use crate::repository::{Release, RepositoryArgs, Templates};
 use crate::template::without_values;
 
 /// These names of folders say nothing about an application.
@@ -150,10 +150,12 @@ impl RenderArgs {
                 .success()
                 .then(|| (String::from_utf8_lossy(&output.stdout).into_owned(), doubt))
         };
-        let others = renderer.destination?.capabilities().alternatives();
+        let capabilities = renderer.destination?.capabilities();
+        let templates = Templates::read(renderer.input);
+        let others = capabilities.alternatives(&templates);
         let others: Vec<_> = others.into_iter().filter_map(render).collect();
         Release::named(self.release.as_ref()?).uncertain(
-            renderer.input,
+            &templates,
             namespace,
             &String::from_utf8_lossy(text),
             &others,

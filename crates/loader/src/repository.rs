@@ -29,10 +29,10 @@ mod files;
 mod gitops;
 mod kustomization;
 mod part;
-mod policy_templates;
 mod reader;
 mod release;
 mod remote_chart;
+mod templates;
 mod tree;
 mod values_from;
 mod variables;
@@ -40,6 +40,7 @@ mod variables;
 pub use editable::Editable;
 pub(crate) use part::{Manifest, Part};
 pub(crate) use release::Release;
+pub(crate) use templates::Templates;
 
 /// The flags for a folder that is a repository.
 #[derive(Debug, Clone, Default, clap::Args)]
@@ -83,7 +84,12 @@ pub(crate) struct Repository {
 impl RepositoryArgs {
     /// Whether one of the flags is set.
     pub fn is_given(&self) -> bool {
-        self.render || self.fetch_charts || !self.exclude.is_empty() || self.environment.is_some()
+        self.render || self.fetch_charts || self.is_partial()
+    }
+
+    /// Whether only a part of the folder is read.
+    pub fn is_partial(&self) -> bool {
+        !self.exclude.is_empty() || self.environment.is_some()
     }
 
     /// Renders charts for `cluster`, and with the APIs that the files in `state` show. It must be

@@ -8,7 +8,8 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::part::{Manifest, Part};
-use super::release::Release;
+use super::release::{MISSING_DEPENDENCY, Release};
+use super::templates::Templates;
 use super::tree::{Tree, VALUES_FOLDERS, items};
 use crate::capabilities::{Capabilities, Destination};
 use crate::template::{CHART, run_quietly, write_file};
@@ -31,8 +32,6 @@ struct Workspace<'a> {
     /// Where the paths of files with values begin.
     origin: &'a Path,
     flags: &'a [&'a str],
-    /// Whether the templates may ask for the cluster's APIs or version.
-    may_read_capabilities: bool,
 }
 
 impl<'a> Helm<'a> {
@@ -48,23 +47,18 @@ impl<'a> Helm<'a> {
         part: &mut Part,
     ) -> Result<Vec<Manifest>, String> {
         let (tree, copy) = (self.tree, tempfile::tempdir().map_err(|error| error.to_string())?);
-        let mut copier = Copier {
-            tree,
-            unseen: &mut part.unseen,
-            open: Vec::new(),
-            may_read_capabilities: false,
-        };
+        let mut copier =
+            Copier { tree, unseen: &mut part.unseen, open: Vec::new(), lacks_dependency: false };
         copier.copy(folder, &copy.path().join("chart"))?;
+        let mut release = release.clone();
+        if copier.lacks_dependency {
+            release.doubt(MISSING_DEPENDENCY);
+        }
         if release.replaces_defaults {
             write_file(&copy.path().join("chart/values.yaml"), "")?;
         }
-        let workspace = Workspace {
-            folder: copy.path(),
-            origin: folder,
-            flags: &[],
-            may_read_capabilities: copier.may_read_capabilities,
-        };
-        let text = self.template(workspace, (release, namespace), part)?;
+        let workspace = Workspace { folder: copy.path(), origin: folder, flags: &[] };
+        let text = self.template(workspace, (&release, namespace), part)?;
         let manifests = text.split("\n---\n# Source: ").skip(1).filter_map(|section| {
             let (source, objects) = section.split_once('\n')?;
             let template =
@@ -86,12 +80,7 @@ impl<'a> Helm<'a> {
         std::fs::copy(archive, copy.path().join("chart")).map_err(|error| error.to_string())?;
         // The schema may refer to URLs.
         let flags = &["--skip-schema-validation"];
-        let workspace = Workspace {
-            folder: copy.path(),
-            origin: &self.tree.root,
-            flags,
-            may_read_capabilities: true,
-        };
+        let workspace = Workspace { folder: copy.path(), origin: &self.tree.root, flags };
         self.template(workspace, release, part)
     }
 
@@ -101,7 +90,7 @@ impl<'a> Helm<'a> {
         (release, namespace): (&Release, &str),
         part: &mut Part,
     ) -> Result<String, String> {
-        let Workspace { folder, origin, flags, may_read_capabilities } = workspace;
+        let Workspace { folder, origin, flags } = workspace;
         let files =
             release.files.iter().map(|file| self.tree.text(&self.tree.resolve(origin, file)?));
         let values: Vec<String> =
@@ -119,10 +108,11 @@ impl<'a> Helm<'a> {
         };
         let capabilities = self.capabilities(release, &values);
         let text = run(&capabilities)?;
-        let others = if may_read_capabilities { capabilities.alternatives() } else { Vec::new() };
+        let templates = Templates::read(&folder.join("chart"));
+        let others = capabilities.alternatives(&templates);
         let others: Vec<_> =
             others.iter().filter_map(|(other, doubt)| Some((run(other).ok()?, *doubt))).collect();
-        part.uncertain.extend(release.uncertain(&folder.join("chart"), namespace, &text, &others));
+        part.uncertain.extend(release.uncertain(&templates, namespace, &text, &others));
         Ok(format!("\n{text}"))
     }
 
@@ -210,8 +200,8 @@ struct Copier<'a> {
     unseen: &'a mut BTreeSet<String>,
     /// The folders that are being copied.
     open: Vec<PathBuf>,
-    /// Whether a file asks for the cluster's APIs or version, or is an archive.
-    may_read_capabilities: bool,
+    /// Whether a chart was left out that would have to be downloaded.
+    lacks_dependency: bool,
 }
 
 impl Copier<'_> {
@@ -220,10 +210,7 @@ impl Copier<'_> {
         let failed = |error| format!("cannot read {}: {error}", shown.display());
         let source = tree.resolve(&tree.root, source)?;
         if source.is_file() {
-            let content = std::fs::read(&source).map_err(failed)?;
-            self.may_read_capabilities |=
-                str::from_utf8(&content).ok().is_none_or(|text| text.contains("Capabilities"));
-            return write_file(target, content);
+            return write_file(target, std::fs::read(&source).map_err(failed)?);
         }
         if self.open.contains(&source) {
             return Err(format!("{} includes itself", shown.display()));
@@ -274,6 +261,7 @@ impl Copier<'_> {
                 }
                 None => {
                     self.unseen.insert(format!("the chart {name}"));
+                    self.lacks_dependency = true;
                     continue;
                 }
             }

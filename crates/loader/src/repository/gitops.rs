@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::application_set;
 use super::release::Release;
-use super::remote_chart::RemoteChart;
+use super::remote_chart::{RemoteChart, helm_charts};
 use super::tree::{Tree, items, kustomization_file, text};
 use crate::template::CHART;
 
@@ -145,14 +145,26 @@ fn of_kustomization(tree: &Tree<'_>, spec: &Value, file: &Path, named: Target) -
 }
 
 fn of_release(tree: &Tree<'_>, spec: &Value, namespace: &str, named: Target) -> Target {
+    let is_referenced = spec["chartRef"]["kind"] == "HelmChart";
+    let charts =
+        if is_referenced { helm_charts(tree, &spec["chartRef"]["name"]) } else { Vec::new() };
+    let mut spec = spec.clone();
+    if let Some((chart, fields)) = charts.first().zip(spec.as_object_mut()) {
+        fields.remove("chartRef");
+        fields.insert("chart".to_owned(), json!({"spec": chart}));
+    }
     let (chart, target) = (&spec["chart"]["spec"], text(&spec["targetNamespace"]));
     let path = chart["chart"].as_str().filter(|_| chart["sourceRef"]["kind"] != "HelmRepository");
     let folder =
         path.and_then(|path| tree.find(path)).filter(|folder| folder.join(CHART).is_file());
+    let mut release = Release::of_flux(tree, folder.as_deref(), &spec, &named.name);
+    if charts.iter().any(|other| other != chart) {
+        release.doubt("several objects have the name of its HelmChart");
+    }
     Target {
-        method: Method::Chart(Release::of_flux(tree, folder.as_deref(), spec, &named.name)),
+        method: Method::Chart(release),
         folder,
-        remote_chart: RemoteChart::of_flux(spec, namespace),
+        remote_chart: RemoteChart::of_flux(&spec, namespace),
         namespace: target.or(Some(namespace.to_owned())),
         ..named
     }

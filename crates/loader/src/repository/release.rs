@@ -11,15 +11,17 @@ use netenf_policy::{PodSet, Policy, PolicyObject, Selector};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
 
-use super::policy_templates::has_unrendered_policy;
+use super::templates::Templates;
 use super::tree::{Tree, documents, items, text};
 use crate::capabilities::Capabilities;
 
 /// The longest name that Helm accepts.
 const MAX_NAME: usize = 53;
 
-/// The only doubt that is not about values.
+// These two doubts are not about values, so they turn on no template.
 const POST_RENDERERS: &str = "its postRenderers are not run";
+pub(super) const MISSING_DEPENDENCY: &str =
+    "charts/ lacks a dependency; helm dependency build adds it";
 
 /// How a chart is installed.
 #[derive(Debug, Clone, Default)]
@@ -159,10 +161,10 @@ impl Release {
     }
 
     /// The pods and policies in the `rendered` text, if they may differ from what is installed.
-    /// `alternatives` are the texts of `chart` for other capabilities, each with its doubt.
+    /// `alternatives` are the texts of its `templates` for other capabilities, each with its doubt.
     pub(crate) fn uncertain(
         &self,
-        chart: &Path,
+        templates: &Templates,
         namespace: &str,
         rendered: &str,
         alternatives: &[(String, &str)],
@@ -176,7 +178,11 @@ impl Release {
                 doubts.insert("a variable in its values is not in the files");
             }
         }
-        let lacks_values = doubts.iter().any(|doubt| *doubt != POST_RENDERERS);
+        if templates.policy_reads_cluster {
+            doubts.insert("a policy depends on a lookup, or on whether it is an upgrade");
+        }
+        let lacks_values =
+            doubts.iter().any(|doubt| ![POST_RENDERERS, MISSING_DEPENDENCY].contains(doubt));
         let mut possible = Vec::new();
         for (text, doubt) in alternatives.iter().filter(|(text, _)| text != rendered) {
             let (own, others) = (policies(rendered), policies(text));
@@ -197,7 +203,7 @@ impl Release {
             policies: objects.iter().filter_map(|object| policy_name(object, namespace)).collect(),
             possible_policies: possible.concat(),
             has_unseen_policies: possible.iter().any(Vec::is_empty)
-                || (lacks_values && has_unrendered_policy(chart, rendered)),
+                || (lacks_values && templates.has_unrendered_policy(rendered)),
         })
     }
 }

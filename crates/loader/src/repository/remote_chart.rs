@@ -136,6 +136,12 @@ impl<'a> Fetcher<'a> {
     }
 }
 
+/// The specs of the `HelmChart` objects of this name.
+pub(super) fn helm_charts(tree: &Tree<'_>, name: &Value) -> Vec<Value> {
+    let found = flux_sources(tree).remove(&("HelmChart".to_owned(), text(name)));
+    found.into_iter().flatten().map(|(_, mut object)| object["spec"].take()).collect()
+}
+
 fn flux_sources(tree: &Tree<'_>) -> FluxSources {
     let mut sources = FluxSources::new();
     for file in &tree.files {

@@ -60,6 +60,9 @@ fn assert_verdict(environment: &Environment, verdict: &str) {
 #[case::variable(flux("values: {enabled: '${ON}'}"), "unknown")]
 #[case::pattern(argo("valueFiles: ['v/*.yaml'], ignoreMissingValueFiles: true"), "unknown")]
 #[case::plugin(argo("").replace("helm", "plugin"), "unknown")]
+#[case::missing_dependency(flux("") + "chart/requirements.yaml dependencies: [{name: db, version: 1.0.0, repository: 'oci://charts.invalid'}]", "unknown")]
+#[case::chart_by_reference(flux("values: {deny: true}").replace("chart: {spec: {chart: ./chart}}", "chartRef: {kind: HelmChart, name: c}")
+    + "apps/c.yaml {apiVersion: source.toolkit.fluxcd.io/v1, kind: HelmChart, metadata: {name: c}, spec: {chart: ./chart}}", "denied")]
 #[case::comma(argo(r"parameters: [{name: a, value: 'a\,deny=true,deny=true'}]"), "allowed")]
 #[case::text(argo("parameters: [{name: deny, value: 'false', forceString: true}]"), "denied")]
 #[ignore = "needs kubectl and Helm; `make test-all` runs it"]
@@ -73,6 +76,14 @@ fn values_are_those_of_the_installer(#[case] files: String, #[case] verdict: &st
     flux(""),
     "denied"
 )]
+#[case::other_api(r#".Capabilities.APIVersions.Has "example.test/v1""#, flux(""), "unknown")]
+#[case::removed_api(
+    r#".Capabilities.APIVersions.Has "policy/v1beta1/PodSecurityPolicy""#,
+    flux(""),
+    "allowed"
+)]
+#[case::lookup(r#"lookup "v1" "Namespace" "" "shop""#, flux(""), "unknown")]
+#[case::upgrade(".Release.IsUpgrade", flux(""), "unknown")]
 #[case::not_shown(CILIUM, flux(""), "unknown")]
 #[case::used(CILIUM, flux("") + "apps/n.yaml {apiVersion: cilium.io/v2, kind: CiliumNodeConfig, metadata: {name: n}}", "denied")]
 #[case::named(CILIUM, argo("apiVersions: [cilium.io/v2/CiliumNetworkPolicy]"), "denied")]

@@ -10,7 +10,7 @@ use crate::environment::{Environment, Run};
 
 const BASE: &str = "base/kustomization.yaml resources: [web.yaml]\n base/web.yaml WEB\n";
 
-const CHART: &str = "chart/Chart.yaml {apiVersion: v2, name: shop, version: 1.0.0, dependencies: [{name: db, version: 1.0.0, repository: 'https://example.invalid'}]}
+const CHART: &str = "chart/Chart.yaml {apiVersion: v2, name: shop, version: 1.0.0}
     chart/templates/web.yaml WEB\n chart/templates/deny.yaml {{ if .Values.deny }}DENY {{ end }}\n";
 
 pub(in crate::audit) fn render(environment: &Environment, arguments: &[&str]) -> Run {
