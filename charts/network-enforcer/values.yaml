@@ -45,6 +45,7 @@ controller:
       #   for node.
       mode: auto
       # Name in the server's certificate, if it is not the host name. For istio and node, the agent is the server.
+      # For node, the default is <fullname>-node-reports.<namespace>.svc.<kubernetesClusterDomain>.
       serverName: ""
       # istio, logs: require accepts logs only from clients with a certificate, none from all clients.
       clientAuth: require

@@ -23,6 +23,17 @@ fn takes_the_first_source_that_the_cluster_has_and_says_why() {
     assert_chosen("node agents, because the cluster has no Hubble Relay, Goldmane or ztunnel");
     assert!(first.contains("tls.key") && keys() == first, "an upgrade keeps the certificates");
 
+    cluster.kubectl("create service clusterip hubble-relay -n=default --tcp=80");
+    cluster.kubectl(
+        "create clusterrolebinding cilium --clusterrole=view --serviceaccount=default:cilium",
+    );
+    assert_chosen("cilium, because the cluster has the Service default/hubble-relay");
+    assert!(
+        cluster
+            .kubectl("get deployments -n=netenf -o=yaml")
+            .contains("hubble-relay.default.svc:80")
+    );
+
     for namespace in ["istio-system", "calico-system"] {
         cluster.kubectl(&format!("create namespace {namespace}"));
     }
@@ -34,16 +45,6 @@ fn takes_the_first_source_that_the_cluster_has_and_says_why() {
         }},
     }));
     assert_chosen("istio, because the cluster has the DaemonSet istio-system/ztunnel");
-    cluster.kubectl("create service clusterip hubble-relay -n=default --tcp=80");
-    cluster.kubectl(
-        "create clusterrolebinding cilium --clusterrole=view --serviceaccount=default:cilium",
-    );
-    assert_chosen("cilium, because the cluster has the Service default/hubble-relay");
-    assert!(
-        cluster
-            .kubectl("get deployments -n=netenf -o=yaml")
-            .contains("hubble-relay.default.svc:80")
-    );
     cluster.kubectl("create service clusterip goldmane -n=calico-system --tcp=7443");
     assert_chosen("calico, because the cluster has the Service calico-system/goldmane");
     cluster.kubectl("create service clusterip hubble-relay -n=kube-system --tcp=80");

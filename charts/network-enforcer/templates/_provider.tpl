@@ -29,7 +29,9 @@ reason: the cluster has no Hubble Relay, Goldmane or ztunnel
     {{- $found = . }}{{ break }}
   {{- end }}
 {{- end }}
-{{- if not (or $found (lookup "v1" "Service" "calico-system" "goldmane")) }}
+{{- /* Earlier versions chose istio in this case, and an upgrade must not change the backend. */}}
+{{- $choosesIstio := and (eq .Values.controller.provider.name "auto") (lookup "apps/v1" "DaemonSet" .Values.istio.ztunnelNamespace "ztunnel") }}
+{{- if not (or $found $choosesIstio (lookup "v1" "Service" "calico-system" "goldmane")) }}
   {{- /* Cilium's chart in another namespace. Any tenant could create such a Service, but not this binding. */}}
   {{- range $account := (lookup "rbac.authorization.k8s.io/v1" "ClusterRoleBinding" "" "cilium").subjects }}
     {{- with dig "spec" "ports" list (lookup "v1" "Service" ($account.namespace | default "kube-system") "hubble-relay") }}
