@@ -60,6 +60,7 @@ pub enum EndpointPattern {
 impl EndpointPattern {
     /// Parses `text`; names without a namespace are in `namespace`, or in any if it is `None`.
     pub fn parse(text: &str, namespace: Option<&str>) -> Result<Self, QueryError> {
+        let text = without_remark(text);
         if let Some(pattern) =
             Self::parse_entity(text).or_else(|| Self::parse_labels(text, namespace))
         {
@@ -81,6 +82,10 @@ impl EndpointPattern {
             [namespace, "pod" | "pods" | "po", name] => {
                 Ok(Self::Pod { namespace: Some((*namespace).to_owned()), name: (*name).to_owned() })
             }
+            ["network", _] => Err(QueryError::malformed(format!("{text:?} has no known address"))
+                .hint_text("write its address or CIDR, or use the connection's ID")),
+            // A namespace may have this name too.
+            ["nodeport", _, _] if parse_workload(text, None).is_err() => Ok(Self::AnyNode),
             [address, length]
                 if length.parse::<u32>().is_ok() && address.contains(['.', ':']) =>
             {
@@ -108,11 +113,11 @@ impl EndpointPattern {
     /// Parses the ends that have one fixed name, by our words and by those of Cilium.
     fn parse_entity(text: &str) -> Option<Self> {
         match text {
-            "world" | "external" | "entity/world" => Some(Self::World),
+            "world" | "external" | "entity/world" | "network/pub" => Some(Self::World),
             "apiserver" | "kube-apiserver" | "entity/api-server" | "entity/kube-apiserver" => {
                 Some(Self::ApiServer)
             }
-            "host" | "node" | "entity/host" | "entity/nodes" | "entity/own-node"
+            "host" | "node" | "nodes" | "entity/host" | "entity/nodes" | "entity/own-node"
             | "entity/remote-node" => Some(Self::AnyNode),
             "ingress" | "entity/ingress" => Some(Self::IngressProxy),
             _ => host_after("apiserver/", text).map(|_| Self::ApiServer),
@@ -238,6 +243,15 @@ pub(crate) fn label_list(labels: &Labels) -> String {
 /// Parses a [`label_list`].
 pub(crate) fn parse_label_list(list: &str) -> Option<Labels> {
     list.split_terminator(',').map(|label| label.trim().split_once('=')).collect()
+}
+
+/// The end in a text such as `names(example.com)` or `external/example.com(192.0.2.1)`, which tables print.
+fn without_remark(text: &str) -> &str {
+    match text.strip_suffix(')').and_then(|rest| rest.split_once('(')) {
+        Some(("names" | "world", inner)) => inner,
+        Some((end, _)) => end,
+        None => text,
+    }
 }
 
 /// The address, range or domain name after `prefix`, which may also be the name of a namespace.

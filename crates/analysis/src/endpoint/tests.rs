@@ -87,3 +87,15 @@ fn matches_peers_in_stored_objects() {
         assert_eq!(all.map(|peer| pattern.matches_peer(peer)), expected, "{text}");
     }
 }
+
+#[rstest::rstest]
+#[case("external/mail.example.test(198.51.100.11)", "mail.example.test")]
+#[case("names(mail.example.test)", "mail.example.test")]
+#[case("world(0.0.0.0/0)", "0.0.0.0/0")]
+#[case("nodes(node-2)", "host")]
+#[case("nodeport/gateway/haproxy", "host")]
+#[case("nodeport/deploy/web", "nodeport/deployment/web")]
+#[case("network/pub", "world")]
+fn parses_what_tables_print(#[case] text: &str, #[case] expected: &str) {
+    assert_eq!(EndpointPattern::parse(text, Some("shop")).unwrap().to_string(), expected);
+}

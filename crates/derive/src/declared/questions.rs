@@ -17,7 +17,7 @@ const MONITORING: EdgeEnd = EdgeEnd::Symbol(Symbol::Monitoring);
 /// The port of Alertmanager's API.
 const ALERTS_PORT: u16 = 9093;
 
-/// Tells the ports for clients from those that replicas use among themselves.
+/// The ports that only clients use, and not replicas among themselves.
 pub(super) struct ClientPorts<'a> {
     derivation: &'a Derivation<'a>,
     index: &'a Index,

@@ -10,8 +10,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use foldhash::{HashMap, HashSet};
-use netenf_learn::is_link_local;
 use netenf_learn::{self as learn, ClusterLookup as _, Observation, TcpFlags, Timestamp, Verdict};
+use netenf_learn::{cluster_dns, is_link_local};
 use netenf_objects::Index;
 use netenf_objects::time::api_time;
 use netenf_policy::{
@@ -165,6 +165,10 @@ impl EnforcementCheck {
         };
         let is_outside = known[1].is_none() && is_plain_address(monitor, index, server, time);
         if !is_settled(0, source) || !(is_outside || is_settled(1, destination)) {
+            return None;
+        }
+        // Our default-deny allows the lookups of every pod. The monitor limits it to those without a policy.
+        if server.port() == index.dns().map_or(cluster_dns::PORT, |dns| dns.port) {
             return None;
         }
         let connection = Connection {

@@ -75,7 +75,7 @@ impl<'a> StandIns<'a> {
     }
 
     /// Ports that stand for all: what both ends allow begins where a range of one of them begins.
-    fn telling_ports(&self, pair: &Pair) -> BTreeSet<(Protocol, u16)> {
+    fn relevant_ports(&self, pair: &Pair) -> BTreeSet<(Protocol, u16)> {
         let mut ports = BTreeSet::from([UNUSUAL_PORT]);
         for (end, direction) in pair.iter().zip([Direction::Egress, Direction::Ingress]) {
             let end = self.possible_end(end);
@@ -163,7 +163,7 @@ impl Checker<'_> {
             return None;
         }
         let ports =
-            transport.map_or_else(|| self.stand_ins.telling_ports(pair), |port| [port].into());
+            transport.map_or_else(|| self.stand_ins.relevant_ports(pair), |port| [port].into());
         ports.into_iter().find_map(|transport| {
             let answer = self.route(pair, transport, &query.via).evaluate(self.reach)?;
             let is_denied = answer.outcome() == Outcome::Fails;

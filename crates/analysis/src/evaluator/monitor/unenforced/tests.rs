@@ -63,6 +63,7 @@ fn proof(later: &str, flows: &[Observation]) -> Option<String> {
 #[case::same_pod(flow("10.0.0.2 10.0.0.2:81", 100), false)]
 #[case::service(flow("10.0.0.2 10.96.0.5:81", 100), false)]
 #[case::unknown_pod(flow("10.0.0.2 10.0.0.77:81", 100), false)]
+#[case::lookup(flow("10.0.0.2 10.0.0.3:53", 100), false)]
 #[case::cache_on_the_node(flow("10.0.0.2 169.254.20.10:53", 100), false)]
 fn only_a_new_call_that_every_plugin_blocks_is_proof(
     #[case] flow: Observation,
