@@ -2,8 +2,9 @@
 
 use clap::ValueEnum;
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::DemotionTarget;
-use netenf_workflow::Level;
+use netenf_proposals::default_deny::DefaultDeny;
+use netenf_proposals::lifecycle::{DemotionTarget, Resource};
+use netenf_workflow::{Level, StoreView as _};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
@@ -61,13 +62,38 @@ enum Target {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     // A second step back would go further than the first.
-    if args.to.is_none() {
-        return demote(global, args);
+    let Some(target) = args.to else { return demote(global, args, None) };
+    let demote_to = |target| retry::on_status_change(|| demote(global, args, Some(target)));
+    if target == Target::Proposal && needs_monitor_mode_first(global, args)? {
+        let exit = demote_to(Target::Monitor)?;
+        if exit != Exit::Done {
+            return Ok(exit);
+        }
     }
-    retry::on_status_change(|| demote(global, args))
+    demote_to(target)
 }
 
-fn demote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+/// Whether a default-deny would block the pods if their policy were deleted now. A deleted policy
+/// loses its rules at once; in monitor mode it keeps them until the default-deny leaves its pods out.
+fn needs_monitor_mode_first(global: &GlobalArgs, args: &Args) -> Result<bool, CommandError> {
+    let is_whole = args.selection.namespace()?.is_some() || args.all || args.namespaces.is_given();
+    if is_whole || global.cluster.is_none() || args.dry_run.mode.is_some() {
+        return Ok(false);
+    }
+    let session = Session::open(global)?;
+    let protects = |object: &Resource| object.mode_in_force() == Some(Mode::Protect);
+    let is_closed = |namespace: &str| {
+        let policies = session.objects_in(namespace).filter(|object| protects(object));
+        let mut default_denies = policies.filter_map(|object| DefaultDeny::of(object.as_policy()?));
+        default_denies.any(|default_deny| default_deny.pods().is_empty())
+    };
+    let found = args.selection.find_for_change(&session, global, false)?;
+    Ok(found
+        .iter()
+        .any(|stored| protects(&stored.object) && is_closed(&stored.object.key().namespace)))
+}
+
+fn demote(global: &GlobalArgs, args: &Args, to: Option<Target>) -> Result<Exit, CommandError> {
     let namespace = args.selection.namespace()?;
     let named = namespace.map(|name| global.in_namespace(name));
     let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
@@ -86,7 +112,7 @@ fn demote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     // One step back for each policy would turn those that monitor into proposals.
     let protects = found.iter().any(|stored| stored.object.mode() == Some(Mode::Protect));
     let default = (namespace.is_some() && protects).then_some(Target::Monitor);
-    let target = args.to.or(default).map(|target| match target {
+    let target = to.or(default).map(|target| match target {
         Target::Monitor => DemotionTarget::Monitor,
         Target::Proposal => DemotionTarget::Proposal,
     });
