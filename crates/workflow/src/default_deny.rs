@@ -84,7 +84,9 @@ pub(crate) fn protecting(
         })
     };
     let selected = index.selected_by(&key.namespace.as_str().into(), &pods_of(&policy));
-    match selected.into_iter().find(is_open).filter(|_| policy.suspension().is_none()) {
+    // A manifest has no suspension.
+    let is_enforced = policy.suspension().is_none() || store.writes_manifests();
+    match selected.into_iter().find(is_open).filter(|_| is_enforced) {
         Some(open) => Err(RequestError::new(
             format!(
                 "the {key} would also block {}, which has the same labels and is not protected",
@@ -158,9 +160,28 @@ pub(crate) fn for_all_pods(mut object: Resource) -> Resource {
 /// Adds the [`changed`] policies to a plan, after those of the workloads.
 pub(crate) fn write(store: &impl StoreView, policies: Vec<Resource>, plan: &mut Plan) {
     for policy in policies {
+        if policy.direction() == Some(Direction::Egress) {
+            plan.warnings.extend(warn_of_lookups(store, &policy.key().namespace));
+        }
         plan.add_result(policy.key(), "written (workloads that are added later can only use DNS)");
         plan.write(store, policy, Verb::Promote, "default-deny");
     }
+}
+
+/// Names the policies that deny all egress. The default-deny selects their pods too, and allows DNS.
+fn warn_of_lookups(store: &impl StoreView, namespace: &str) -> Option<UserMessage> {
+    let without_rules = store.objects_in(namespace).filter(|object| {
+        object.direction() == Some(Direction::Egress)
+            && object.as_policy().is_some()
+            && !is_default_deny(object)
+            && !lifecycle::has_rules(object)
+    });
+    let names: Vec<_> = without_rules.map(|object| object.key().name).collect();
+    names.first()?;
+    Some(Level::Warning.message(format!(
+        "the default-deny also allows DNS for the pods of these, which have no rule: {}",
+        list_some(names, 10)
+    )))
 }
 
 /// Warns that the default-deny of a namespace is in force although the user has asked for none.

@@ -130,22 +130,29 @@ pub fn protect_namespace<S: StoreView>(
     traffic: &RecordedTraffic,
 ) -> Result<NamespacePlan, S::Error> {
     refuse_dns_namespace(&traffic.index, namespace)?;
+    let mut request = request.clone();
     if let Some(release) = &traffic.release {
         release::require_namespace(release)?;
         // An interrupted promotion may have written no default-deny yet.
         let lacks_default_deny = request.adds_default_deny
             && default_deny::stored(store, namespace).len() < 2
             && store.objects_in(namespace).all(|object| object.backend() == Backend::Kubernetes);
-        if is_protected(store, namespace) && !lacks_default_deny {
-            return Ok(release::prepare(store, request, traffic, release)?);
+        if is_protected(store, namespace) {
+            if !lacks_default_deny {
+                return Ok(release::prepare(store, &request, traffic, release)?);
+            }
+            // A pipeline would not confirm a new trial, whose end would open the new workloads.
+            if !store.objects_in(namespace).any(lifecycle::has_time_limit) {
+                request.revert_after = None;
+            }
         }
     }
     let mut stored = objects_of(store, namespace);
     let Closing { policies: new, default_deny, warnings } =
-        Closing::new(store, namespace, request, traffic, &mut stored)?;
+        Closing::new(store, namespace, &request, traffic, &mut stored)?;
     refuse_suspended(store, namespace, &stored)?;
     request.check_ids(&stored)?;
-    let request = PromoteRequest { deny_all: DenyAll::Accept, ..request.clone() };
+    let request = PromoteRequest { deny_all: DenyAll::Accept, ..request };
     let (mut promotions, mut protecting) = (Vec::new(), Vec::new());
     for stored in &stored {
         match stored.object.mode() {

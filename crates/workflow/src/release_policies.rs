@@ -2,6 +2,7 @@
 
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Release};
 use netenf_api::Mode;
+use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_learn::ClusterLookup as _;
 use netenf_proposals::lifecycle::Resource;
 
@@ -59,7 +60,7 @@ pub(crate) fn policies_for_release(
                         || default_deny::closes_pods_of(store, &policy)
                 }
             };
-            let is_open = own.is_some_and(|own| {
+            let open = own.filter(|own| {
                 own.mode_in_force() != Some(Mode::Protect)
                     && !default_deny::closes_pods_of(store, own)
             });
@@ -69,13 +70,20 @@ pub(crate) fn policies_for_release(
             new_policy::avoid_stored_name(store, workload, &mut policy);
             infrastructure.add_to(&mut policy);
             if store.find(&policy.key()).is_none() {
-                new.push(if protects && !is_open {
-                    default_deny::protecting(store, index, policy)?
-                } else {
-                    policy
+                new.push(match open {
+                    Some(former) => in_state_of(former, policy),
+                    None if protects => default_deny::protecting(store, index, policy)?,
+                    None => policy,
                 });
             }
         }
     }
     Ok(new)
+}
+
+/// `policy` with the mode and the suspension of `former`, so that `--resume` closes both.
+fn in_state_of(former: &Resource, policy: Resource) -> Resource {
+    let mut policy = new_policy::in_mode(policy, former.mode().unwrap_or(Mode::Monitor));
+    policy.set_annotation(SUSPENDED_ANNOTATION, former.suspension().map(str::to_owned));
+    policy
 }

@@ -394,3 +394,37 @@ fn a_connection_of_a_future_workload_stays_blocked() {
     user.expect(&prepare, 0, "needs nothing new");
     assert_eq!(user.column("get deployment/mailer", "STATE").len(), 2);
 }
+
+#[test]
+fn a_workload_keeps_its_rules_until_the_default_deny_leaves_it_out() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(PROTECT_UNWATCHED);
+    user.run(CONFIRM);
+    user.expect("demote deployment/web --to proposal", 0, "demoted (monitor)");
+    assert_eq!(shop.kubectl.get("wnp/deployment-web-egress"), None);
+    let default_deny = shop.kubectl.get("networkpolicy/new-workloads-egress").unwrap();
+    assert_eq!(
+        default_deny["spec"]["podSelector"],
+        json!({"matchExpressions": [{"key": "app", "operator": "NotIn", "values": ["web"]}]})
+    );
+}
+
+#[test]
+fn a_release_starts_no_trial_in_a_confirmed_namespace() {
+    let Environment { plane, feed, agent, .. } = Environment::start();
+    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
+    let user = monitor(&shop, plane.admin());
+    user.run(&format!("{PROTECT_UNWATCHED} --no-default-deny"));
+    user.run(CONFIRM);
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let create = ["create", "deployment", "idle", "--image=idle", "--dry-run=client", "-o=yaml"];
+    std::fs::write(&file, plane.admin().kubectl(&create).unwrap()).unwrap();
+    user.run(&format!("{PROTECT_UNWATCHED} -f {}", file.path().display()));
+    let policies = shop.kubectl.run("get wnp -o=yaml");
+    assert!(
+        policies.contains("deployment-idle-egress") && !policies.contains("/revert-a"),
+        "{policies}"
+    );
+}

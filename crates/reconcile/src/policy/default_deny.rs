@@ -34,7 +34,7 @@ pub struct Neighbors<'a> {
 
 impl Neighbors<'_> {
     /// Whether the default-deny is in force for some of these pods.
-    fn close(&self, pods: &Selector) -> bool {
+    fn isolates(&self, pods: &Selector) -> bool {
         self.parts.iter().any(|part| {
             let written =
                 serde_json::from_value(part.spec["podSelector"].clone()).unwrap_or_default();
@@ -50,7 +50,7 @@ impl PolicyState<'_> {
             && matches!(self.stored(), StoredObject::Own(_))
             && DefaultDeny::of(self.policy).is_none()
             && pods_of(self.policy)
-                .is_some_and(|pods| !pods.is_empty() && self.neighbors.close(&pods))
+                .is_some_and(|pods| !pods.is_empty() && self.neighbors.isolates(&pods))
     }
 
     /// The parts of a default-deny in force; none for any other policy. Also returns a condition if
@@ -62,7 +62,7 @@ impl PolicyState<'_> {
         let Neighbors { enforced, unenforced, .. } = self.neighbors;
         let mut open = closing.open_pods(enforced.iter().chain(unenforced).copied());
         let without_rules = unenforced.iter().filter_map(|policy| closing.pods_of_neighbor(policy));
-        open.extend(without_rules.filter(|pods| !self.neighbors.close(pods)));
+        open.extend(without_rules.filter(|pods| !self.neighbors.isolates(pods)));
         let labels = Selector::widened(&open)
             .into_iter()
             .map(|pods| selector_text(&render::selector(&pods)));

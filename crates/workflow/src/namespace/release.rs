@@ -10,7 +10,6 @@ use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Release, subject};
 use netenf_analysis::unchecked::UncheckedKind;
 use netenf_api::Mode;
-
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Direction};
 use netenf_proposals::lifecycle::{Resource, Verb};
@@ -86,9 +85,9 @@ pub(super) fn require_namespace(release: &Release) -> Result<(), RequestError> {
     wrong.map_or(Ok(()), |other| {
         Err(RequestError::new(
             format!(
-                "the manifests have workloads for the namespace {other}, and not for {namespace}"
+                "the manifests put workloads into the namespace {other} instead of {namespace}"
             ),
-            format!("render them for {namespace}, as helm template -n {namespace} does"),
+            format!("render them for {namespace}, as helm template -n {namespace} does, or leave them out"),
         ))
     })
 }
@@ -132,7 +131,7 @@ fn warn_of_inherited_rules(
         let others: BTreeSet<_> = selecting.map(|policy| text::peer(&subject(policy))).collect();
         others.first()?;
         Some(format!(
-            "{} has the labels of {}, so they share these policies and their rules",
+            "{} has the labels of {}, so it needs these policies too, and gets their rules",
             qualified_name(workload),
             list_some(others, 5)
         ))

@@ -91,7 +91,10 @@ impl Server {
         let Some(pod) = self.pod.as_pod().filter(|_| !self.workload.is_short_lived()) else {
             return Vec::new();
         };
-        let is_replica = |peer: &Peer| matches!(peer, Peer::Pods(set) if set.pods == self.policy.subject.pods && set.only_namespace() == Some(&pod.namespace));
+        let is_replica = |peer: &Peer| {
+            let Peer::Pods(set) = peer else { return false };
+            set.pods == self.policy.subject.pods && set.only_namespace() == Some(&pod.namespace)
+        };
         let mut closed = Vec::new();
         for ServedPort { protocol, target: port, is_headless, .. } in
             index.served_ports(&self.workload)
