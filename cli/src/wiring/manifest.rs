@@ -76,7 +76,7 @@ impl ManifestFolder {
         if batch.is_empty() {
             return Ok(None);
         }
-        self.apply(&batch)?;
+        let kustomizations = self.apply(&batch)?;
         let written = batch.changes.iter().filter_map(Change::object);
         let (count, copies) =
             (written.clone().count(), written.filter(|object| hook_copy::is_copy(object)).count());
@@ -91,10 +91,12 @@ impl ManifestFolder {
                 batch.changes.len() - count
             ));
         }
+        parts.extend(kustomizations);
         Ok(Some(parts.join(", ") + "; nothing changes until they are applied"))
     }
 
-    fn apply(&self, batch: &Batch) -> Result<(), CommandError> {
+    /// Returns a clause about each kustomization.
+    fn apply(&self, batch: &Batch) -> Result<Vec<String>, CommandError> {
         let writer = Writer {
             command: "kubectl netenf",
             wait: Duration::ZERO,
@@ -104,12 +106,12 @@ impl ManifestFolder {
         let had_state = state.exists();
         let store = DirStore::lock(&self.path, writer)?;
         // After an interruption, a listed file that is missing stops the sync. An unlisted one would not.
-        kustomization::Lists::plan(&self.path, &store.plan(batch)?)?.write()?;
+        let clauses = kustomization::Lists::plan(&self.path, &store.plan(batch)?)?.write()?;
         store.apply(batch)?;
         // It has only our lock, which a reviewer does not need.
         if !had_state {
             let _ = fs::remove_dir_all(state);
         }
-        Ok(())
+        Ok(clauses)
     }
 }

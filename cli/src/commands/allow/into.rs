@@ -15,7 +15,7 @@ use netenf_store::PlainFolder;
 
 use super::Args;
 use super::effect::{SideEffects, diff};
-use super::plan::{Job, Wanted};
+use super::plan::{Job, OwnPolicies, Wanted};
 use super::request::Request;
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
@@ -112,7 +112,9 @@ impl Args {
 
     /// What the connections of `--from` or of one ID lack.
     fn wanted(&self, job: &Job, requests: Vec<Request>) -> Result<Vec<Wanted>, CommandError> {
-        let wanted = job.evaluate(requests)?;
+        let is_planned = self.into.follows_manifests && self.dry_run.mode.is_some();
+        let own_policies = if is_planned { OwnPolicies::Planned } else { OwnPolicies::AsRead };
+        let wanted = job.evaluate(requests, own_policies)?;
         // The policy that denies the connection may be among what is missing.
         if rules(&wanted).next().is_none() && !job.inventory.is_complete() {
             return Err(CommandError::failed("no policy that could be read denies the connection")
@@ -355,7 +357,9 @@ fn require_rule(wanted: Vec<Wanted>) -> Result<Vec<Wanted>, CommandError> {
         return Ok(wanted);
     }
     let titles = list_some(wanted.iter().map(|connection| &connection.title), 3);
+    let otherwise =
+        "otherwise add the cluster's policies with --cluster-state, or try --addresses or --cidr";
     Err(CommandError::negative(format!("these policies do not explain the drop of {titles}"))
- .with_hint("if the files have changed since, apply them")
- .with_hint("otherwise add the cluster's policies with --cluster-state, or try --addresses or --cidr"))
+        .with_hint("if the files have changed since, apply them")
+        .with_hint(otherwise))
 }

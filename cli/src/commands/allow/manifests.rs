@@ -14,8 +14,9 @@ impl Args {
         global: &GlobalArgs,
         path: &Path,
     ) -> Result<Exit, CommandError> {
-        // Which of several environments is meant, only the folder of --output-dir can say.
-        let Some(folder) = ManifestFolder::find(path).filter(|_| !self.into.repository.is_given())
+        // Which of several environments is meant, only the folder itself can say.
+        let Some(folder) =
+            ManifestFolder::find(path).filter(|_| !self.into.repository.is_partial())
         else {
             return self.allow_into(global, path);
         };
@@ -43,8 +44,6 @@ impl Args {
         if self.from.is_some() {
             others.into.follows_manifests = matches!(result, Ok(Some(_)));
             return match (others.allow_into(global, path), result) {
-                // Nothing was written, so the manifests still deny it.
-                (Err(_), Ok(Some(exit))) if self.dry_run.mode.is_some() => Ok(exit),
                 (Err(_), Err(error)) => Err(error),
                 (other, _) => other,
             };

@@ -5,7 +5,7 @@ use netenf_analysis::reachability::{Reachability, ReachabilitySnapshot};
 use netenf_loader::Editable;
 use netenf_objects::Object;
 use netenf_patch::Patch;
-use netenf_policy::WrittenAs;
+use netenf_policy::{PolicyObject, WrittenAs};
 use netenf_proposals::backend::Target;
 
 use super::effect::SideEffects;
@@ -14,6 +14,9 @@ use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::escaped;
 use crate::wiring::policies::overview::Inventory;
+
+const IN_GIT: &str = "if netenf's policies are in Git, give only their folder to --into, \
+    and that of the workloads to --cluster-state";
 
 /// The objects and the files.
 pub(super) struct Job {
@@ -34,6 +37,14 @@ pub(super) struct Wanted {
     pub(super) doubt: Option<String>,
 }
 
+/// Whether the inventory shows netenf's own policies as they will be.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum OwnPolicies {
+    AsRead,
+    /// A dry run has found their rules, and has not written them.
+    Planned,
+}
+
 /// A patch that the inventory has read.
 struct Attempt {
     patch: Patch,
@@ -50,12 +61,16 @@ impl Job {
     }
 
     /// Finds what the connections lack. Fails if no added rule can allow one of them.
-    pub(super) fn evaluate(&self, requests: Vec<Request>) -> Result<Vec<Wanted>, CommandError> {
+    pub(super) fn evaluate(
+        &self,
+        requests: Vec<Request>,
+        own_policies: OwnPolicies,
+    ) -> Result<Vec<Wanted>, CommandError> {
         let loaded = self.inventory.policies();
         let context = loaded.query_context(&self.global);
         let with_doubts = loaded.index.uncertain_releases().next().map(|_| loaded.reachability());
         let evaluate = |request: Request| {
-            let (title, opening) = request.evaluate(&context, &self.before)?;
+            let (title, mut opening) = request.evaluate(&context, &self.before)?;
             let refusal =
                 |cause: &str| CommandError::negative(format!("cannot allow {title}: {cause}"));
             // A staged deny rule does not hold back the rules that are missing now.
@@ -63,15 +78,13 @@ impl Job {
             if let Some(obstacle) = opening.obstacles.first().or(staged) {
                 return Err(refusal(obstacle).with_hint("no file was changed for it"));
             }
-            for rule in &opening.rules {
-                let mut policies = rule.policies.iter().map(|policy| &policy.object);
-                if let Some(first) = policies.clone().next()
-                    && policies.all(|object| object.written_as() == WrittenAs::Netenf)
-                {
-                    return Err(refusal(&format!("netenf's own {first} denies it")).with_hint(
-                        "run the command without --into; if netenf's policies are in Git, give their folder to --output-dir",
-                    ));
+            if let Some(policy) = opening.rules.iter().find_map(own_policy) {
+                if own_policies == OwnPolicies::AsRead {
+                    return Err(refusal(&format!("netenf's own {policy} denies it"))
+                        .with_hint("run the command without --into")
+                        .with_hint(IN_GIT));
                 }
+                opening.rules.clear();
             }
             let doubt = with_doubts.as_ref().and_then(|reach| opening.doubt(reach));
             if let Some(doubt) = doubt.as_ref().filter(|_| opening.rules.is_empty()) {
@@ -204,6 +217,13 @@ impl Job {
         }
         Ok((effects, left))
     }
+}
+
+/// The first policy that lacks the rule, if netenf has written all of these.
+fn own_policy(rule: &MissingRule) -> Option<&PolicyObject> {
+    let mut policies = rule.policies.iter().map(|policy| &policy.object);
+    let first = policies.clone().next()?;
+    policies.all(|object| object.written_as() == WrittenAs::Netenf).then_some(first)
 }
 
 /// The rules of all connections, each once.

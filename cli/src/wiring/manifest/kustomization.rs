@@ -1,27 +1,33 @@
 //! Lists new manifests in the nearest kustomization. Without that, they would never be applied.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use netenf_patch::yaml::{self, Place};
 use netenf_store::{FileChange, PlainFolder};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::error::CommandError;
 
 const NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 
-/// The new text of each kustomization, by its folder and name.
+/// The changes to kustomizations.
 #[derive(Default)]
-pub(super) struct Lists(BTreeMap<(PathBuf, &'static str), String>);
+pub(super) struct Lists {
+    /// The new text of each, by its folder and name.
+    texts: BTreeMap<(PathBuf, &'static str), String>,
+    /// Those that would move or rename a manifest. They belong to another application.
+    skipped: BTreeSet<PathBuf>,
+}
 
 impl Lists {
     /// Follows the files that `changes` add to the folder `root`, or remove from it.
     pub(super) fn plan(root: &Path, changes: &[FileChange]) -> Result<Self, CommandError> {
         let (mut lists, real) =
             (Self::default(), root.canonicalize().unwrap_or_else(|_| root.to_owned()));
-        let repository =
-            real.ancestors().find(|folder| folder.join(".git").exists()).unwrap_or(&real);
+        let current = Path::new(".").canonicalize().ok().filter(|folder| real.starts_with(folder));
+        let checkout = real.ancestors().find(|folder| folder.join(".git").exists());
+        let repository = checkout.or(current.as_deref()).unwrap_or(&real);
         for change in
             changes.iter().filter(|change| change.before.is_none() || change.after.is_none())
         {
@@ -35,10 +41,14 @@ impl Lists {
             let entry =
                 file.strip_prefix(folder).unwrap_or(&file).to_string_lossy().replace('\\', "/");
             let key = (folder.to_owned(), name);
-            let old = match lists.0.remove(&key) {
-                Some(text) => text,
+            let old = match lists.texts.get(&key) {
+                Some(text) => text.clone(),
                 None => PlainFolder::new(folder)?.read(name)?.unwrap_or_default(),
             };
+            if change.after.as_ref().is_some_and(|manifest| moves_or_renames(&old, manifest)) {
+                lists.skipped.insert(folder.join(name));
+                continue;
+            }
             let new = if change.after.is_some() {
                 with_entry(&old, &entry)
             } else {
@@ -51,17 +61,37 @@ impl Lists {
                 ))
                 .with_hint("write its resources as a list with one entry on each line")
             };
-            lists.0.insert(key, new.ok_or_else(refusal)?);
+            lists.texts.insert(key, new.ok_or_else(refusal)?);
         }
         Ok(lists)
     }
 
-    pub(super) fn write(self) -> Result<(), CommandError> {
-        for ((folder, name), text) in self.0 {
+    /// Writes them, and returns a clause about each.
+    pub(super) fn write(self) -> Result<Vec<String>, CommandError> {
+        let mut clauses = Vec::new();
+        for ((folder, name), text) in self.texts {
+            clauses.push(format!("updated {}", folder.join(name).display()));
             PlainFolder::new(folder)?.write(name, &text)?;
         }
-        Ok(())
+        clauses.extend(self.skipped.iter().map(|file| {
+            format!("did not add to {}, which would change a name or namespace", file.display())
+        }));
+        Ok(clauses)
     }
+}
+
+/// A default-deny in another namespace would cut off its pods, and the agent finds it by its name.
+fn moves_or_renames(kustomization: &str, manifest: &str) -> bool {
+    let [fields, object] =
+        [kustomization, manifest].map(|text| first_document(text).unwrap_or_default());
+    let is_set = |field: &str| fields[field].as_str().is_some_and(|value| !value.is_empty());
+    is_set("namePrefix")
+        || is_set("nameSuffix")
+        || (is_set("namespace") && fields["namespace"] != object["metadata"]["namespace"])
+}
+
+fn first_document(text: &str) -> Option<Value> {
+    Some(yaml::objects(text).ok()?.into_iter().next()?.1)
 }
 
 fn with_entry(text: &str, entry: &str) -> Option<String> {
@@ -80,7 +110,7 @@ fn without_entry(text: &str, entry: &str) -> Option<String> {
 }
 
 fn lists(text: &str, entry: &str) -> Option<bool> {
-    let (_, document) = yaml::objects(text).ok()?.into_iter().next()?;
+    let document = first_document(text)?;
     let mut listed =
         document["resources"].as_array().into_iter().flatten().filter_map(|item| item.as_str());
     Some(listed.any(|item| item.trim_start_matches("./") == entry))

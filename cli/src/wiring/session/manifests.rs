@@ -146,19 +146,20 @@ impl Manifests {
         let applied =
             if session.store.is_some() { self.running.get(&key) } else { self.folder.file(&key) };
         // Until something protects the namespace, nothing blocks a hook.
+        let files = self.folder.listing.objects.iter().map(|file| &file.object);
         let is_blocking = session.store.is_none()
-            || self.running.iter().any(|(own, policy)| {
-                own.namespace == key.namespace && policy.mode() == Some(Mode::Protect)
+            || self.running.values().chain(files).any(|policy| {
+                policy.mode() == Some(Mode::Protect) && policy.key().namespace == key.namespace
             });
         let needing = hooks.iter().find(|hook| {
             is_blocking && hook.needs(manifest, applied) && hook.needs(manifest, existing)
         });
-        let is_spent =
+        let is_obsolete =
             self.is_for_namespace.get() && applied.is_some_and(|own| own.body() == manifest.body());
         match (needing, existing) {
             (_, Some(other)) if !hook_copy::is_copy(other) => Some(other.clone()),
             (Some(hook), _) => Some(hook.copy(manifest)),
-            (None, copy) => copy.filter(|_| !is_spent).cloned(),
+            (None, copy) => copy.filter(|_| !is_obsolete).cloned(),
         }
     }
 }

@@ -159,3 +159,56 @@ fn a_hand_written_policy_at_the_other_end_is_changed_too() {
     environment.run_ok(&format!("allow {call} {INTO}"));
     environment.run_ok(&format!("check {call} -n shop -f git --cluster-state state.yaml"));
 }
+
+#[rstest]
+#[case("", true)]
+#[case("namespace: shop\n", true)]
+#[case("namespace: web\n", false)]
+#[case("namePrefix: test-\n", false)]
+fn a_kustomization_gets_only_the_manifests_that_it_leaves_unchanged(
+    #[case] fields: &str,
+    #[case] is_listed: bool,
+) {
+    let environment = learned("demo");
+    environment.write("kustomization.yaml", format!("{fields}resources:\n  - app.yaml\n"));
+    let run = environment.run(&format!("{MONITOR} {TO_FILES}"));
+    assert!(run.code == 0 && run.stderr.contains("kustomization.yaml"), "{run}");
+    assert_eq!(environment.read("kustomization.yaml").contains("git/shop/"), is_listed);
+}
+
+#[test]
+fn a_release_is_prepared_in_the_files() {
+    let environment = learned("demo");
+    protect(&environment, "ack", TO_FILES);
+    let store = environment.files("policies");
+    let mut hook = workload("Job", "migrate", &json!({"app": "migrate"}), &["db:5432"]);
+    hook["metadata"]["annotations"] = json!({"argocd.argoproj.io/hook": "PreSync"});
+    environment.write("next.yaml", hook.to_string());
+    let prepare = format!("{PROTECT} -f next.yaml {TO_FILES}");
+    let [row] = &undecided(&environment, &prepare)[..] else { panic!("one question") };
+    run_printed(&environment, &row["allow"]);
+    environment.run_ok(&prepare);
+    environment.run_ok(
+        "check --from job/migrate --to sts/db:5432 -n shop -f git -f next.yaml --cluster-state state.yaml",
+    );
+    assert!(environment.read("git/shop/job-migrate-egress-hook.policy.yaml").contains("PreSync"));
+    assert!(environment.files("policies") == store, "the store was changed");
+}
+
+#[test]
+fn the_advice_of_an_audit_changes_the_files() {
+    let environment = learned("demo");
+    protect(&environment, "ack", TO_FILES);
+    let client = workload("Deployment", "search", &json!({"app": "search"}), &["db:5432"]);
+    environment.write("git/search.yaml", client.to_string());
+    let db = json!({"app": "db"});
+    environment.write("git/db.yaml", workload("StatefulSet", "db", &db, &[]).to_string());
+    environment.write("git/service.yaml", super::service("db", &db, 5432, 5432).to_string());
+    let report: Value = environment.run_ok("audit -f git -o json").parse().unwrap();
+    let mut fixes =
+        report["findings"].as_array().unwrap().iter().filter_map(|finding| finding["fix"].as_str());
+    let (_, command) = fixes.find_map(|fix| fix.split_once("kubectl netenf allow ")).unwrap();
+    environment.run_ok(&format!("allow {command} --dry-run"));
+    environment.run_ok(&format!("allow {command} --render"));
+    environment.run_ok("check --from deploy/search --to sts/db:5432 -n shop -f git");
+}

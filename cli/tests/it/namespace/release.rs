@@ -231,3 +231,28 @@ fn a_hook_with_all_labels_of_a_workload_shares_its_policies(#[values("Job", "Pod
     assert_eq!(prepare(&environment).stderr, NOTHING_NEW);
     assert!(!environment.run_ok("get -n shop --dir policies").contains("-test-"));
 }
+
+#[rstest]
+fn a_release_during_a_suspension_is_closed_when_that_ends(#[values("api", "backend")] name: &str) {
+    let environment = before(&api(name, "backend", 8080));
+    environment.run_ok("demote namespace/shop --suspend --dir policies");
+    let run = prepare(&environment);
+    if run.code == 1 {
+        assert_eq!(piped(&environment, &advised(&run, "allow")).code, 0);
+    }
+    let files = environment.files("policies");
+    let policies = files.iter().filter(|(name, _)| name.ends_with(".policy.yaml"));
+    for (name, text) in policies {
+        let text = String::from_utf8_lossy(text);
+        assert!(text.contains("mode: protect") && text.contains("/suspended"), "{name}\n{text}");
+    }
+}
+
+#[test]
+fn an_audit_finds_no_fault_in_the_rules_of_a_hook_that_is_gone() {
+    let environment = before(&[workload("Job", "seed", &json!({"app": "seed"}), &["db:5432"])]);
+    assert_eq!(piped(&environment, &advised(&prepare(&environment), "allow")).code, 0);
+    let report =
+        environment.run_ok("audit -n shop --cluster-state state.yaml --dir policies --all");
+    assert!(!report.contains("app=seed"), "{report}");
+}

@@ -1,6 +1,7 @@
 //! Finds declared and recorded connections that the policies in force deny.
 
 use std::collections::BTreeSet;
+use std::path::Path;
 
 use netenf_analysis::preflight::{Certainty, Host};
 use netenf_analysis::reachability::unseen::{Assumption, PossibleEnd, Question};
@@ -14,8 +15,7 @@ use netenf_policy::{
 };
 use netenf_proposals::connection::ConnectionKey;
 use netenf_proposals::default_deny::has_default_deny;
-
-use netenf_proposals::text::{Place, Subcommand};
+use netenf_proposals::text::{Command, Place, Subcommand};
 use netenf_workflow::{Connection, allow_between};
 
 use super::Audit;
@@ -183,19 +183,9 @@ fn check_link(
     let (object, rule) = cause(&side.decision, direction)?;
     let mut fix = fix(link, rule.as_deref(), &format!("{server} on {}", connection.ports));
     if object.written_as() == WrittenAs::Netenf && link.members.iter().all(Option::is_some) {
-        // Nobody keeps such a policy in a file.
-        let Input { context, object_files, completeness, .. } = cluster.input;
-        let is_release =
-            object_files.iter().any(|(flag, _)| *flag == "-f") && !completeness.is_of_files();
-        let namespace = context.namespace.or(edge.source.peer.namespace.as_deref());
-        let command = match namespace
-            .filter(|name| is_release && has_default_deny(context.resources, name))
-        {
-            Some(name) => Subcommand::Promote
-                .with([&format!("namespace/{name}"), "--protect"])
-                .with(cluster.input.object_flags(None)),
-            None => allow_between(&client, &server, &connection.ports),
-        };
+        let namespace = cluster.input.context.namespace.or(edge.source.peer.namespace.as_deref());
+        let allow = allow_between(&client, &server, &connection.ports);
+        let command = command_for_own_policy(cluster.input, &object, namespace, allow);
         let command = command.with(&cluster.input.store_flags).line(&Place::default());
         fix = format!("{fix}, with {command}");
     }
@@ -207,6 +197,41 @@ fn check_link(
     (finding.rule, finding.proposal, finding.identity) = (rule, connection.proposal, vec![text]);
     finding.workloads.extend(link.members.into_iter().flatten());
     Some(())
+}
+
+/// The command that gives one of netenf's policies a rule: that for a release, or else `allow`. It
+/// changes the files if the policy was read from a folder of `-f`.
+fn command_for_own_policy(
+    input: &Input<'_>,
+    policy: &PolicyObject,
+    namespace: Option<&str>,
+    allow: Command,
+) -> Command {
+    let manifests = input.object_files.iter().filter(|(flag, _)| *flag == "-f");
+    let is_release = manifests.clone().next().is_some() && !input.completeness.is_of_files();
+    let file = input.sources.get(&policy.whole()).and_then(|source| source.file.as_deref());
+    let folder = file.filter(|_| input.store_flags.is_empty()).and_then(|file| {
+        let is_parent =
+            |path: &&str| *path == "." || (*path != file && Path::new(file).starts_with(path));
+        manifests.map(|(_, path)| path.as_str()).find(is_parent)
+    });
+    match namespace.filter(|name| is_release && has_default_deny(input.context.resources, name)) {
+        Some(name) => {
+            let output = folder.and(file).and_then(|file| output_flags(file, name));
+            Subcommand::Promote
+                .with([&format!("namespace/{name}"), "--protect"])
+                .with(input.object_flags(None))
+                .with(output.into_iter().flatten())
+        }
+        None => allow.with(folder.into_iter().flat_map(|path| ["--into", path])),
+    }
+}
+
+/// The `--output-dir` that writes to the folder of `file`.
+fn output_flags<'a>(file: &'a str, namespace: &str) -> Option<[&'a str; 2]> {
+    let folder = Path::new(file).parent()?;
+    let top = if folder.ends_with(namespace) { folder.parent()? } else { folder };
+    Some(["--output-dir", top.to_str().filter(|path| !path.is_empty()).unwrap_or(".")])
 }
 
 /// Whether an end of the link is in a namespace that is audited.

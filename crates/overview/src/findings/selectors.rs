@@ -72,11 +72,8 @@ pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
             .subject
             .only_namespace()
             .is_some_and(|name| Some(name) == policy.object.namespace.as_deref());
-    // A hook has pods only during a release.
-    let is_for_hook = policy.object.written_as() == netenf_policy::WrittenAs::Netenf
-        && ["job-", "pod-"].iter().any(|kind| policy.object.name.starts_with(kind));
     if is_for_later
-        || is_for_hook
+        || is_for_hook(policy)
         || cluster.index.is_application_policy(&policy.object)
         || netenf_api::metadata::default_deny_of(&policy.object.name).is_some()
         || policy.subject == PodSet::default()
@@ -85,6 +82,12 @@ pub(super) fn judge_subject(cluster: &Cluster<'_>, policy: &Policy) -> Outcome {
         return Outcome::Selects;
     }
     judge(cluster, &policy.subject)
+}
+
+/// Whether it is our policy for a hook, which has pods only during a release.
+fn is_for_hook(policy: &Policy) -> bool {
+    policy.object.written_as() == WrittenAs::Netenf
+        && ["job-", "pod-"].iter().any(|kind| policy.object.name.starts_with(kind))
 }
 
 fn check_peers(
@@ -107,8 +110,17 @@ fn check_peers(
     for (pods, outcome) in
         outcomes.into_iter().flatten().filter(|(pods, _)| Some(*pods) != reported)
     {
+        let is_of_peer = |policy: &Policy| {
+            policy.subject.pods == pods.pods
+                && policy.subject.only_namespace() == pods.only_namespace()
+        };
         match outcome {
             Outcome::Selects => {}
+            _ if cluster
+                .input
+                .policies
+                .iter()
+                .any(|policy| is_of_peer(policy) && is_for_hook(policy)) => {}
             Outcome::Unchecked => drop(unchecked.insert(pods.clone())),
             Outcome::Empty(fix) => {
                 let message =

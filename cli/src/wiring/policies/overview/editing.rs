@@ -58,7 +58,9 @@ impl Inventory {
 
     /// Lets encrypted files no longer count as missing.
     pub(crate) fn skip_encrypted(&mut self) {
-        self.sources.policies.retain(|object| !matches!(object, Object::Broken { kind, .. } if kind == ClusterObjects::ENCRYPTED));
+        self.sources.policies.retain(|object| {
+            !matches!(object, Object::Broken { kind, .. } if kind == ClusterObjects::ENCRYPTED)
+        });
     }
 
     /// What could not be read or evaluated, each with its place.
