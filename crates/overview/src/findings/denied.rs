@@ -185,7 +185,7 @@ fn check_link(
     if object.written_as() == WrittenAs::Netenf && link.members.iter().all(Option::is_some) {
         let namespace = cluster.input.context.namespace.or(edge.source.peer.namespace.as_deref());
         let allow = allow_between(&client, &server, &connection.ports);
-        let command = command_for_own_policy(cluster.input, &object, namespace, allow);
+        let command = command_for_own_policy(cluster.input, object, namespace, allow);
         let command = command.with(&cluster.input.store_flags).line(&Place::default());
         fix = format!("{fix}, with {command}");
     }
