@@ -77,7 +77,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 /// loses its rules at once; in monitor mode it keeps them until the default-deny leaves its pods out.
 fn needs_monitor_mode_first(global: &GlobalArgs, args: &Args) -> Result<bool, CommandError> {
     let is_whole = args.selection.namespace()?.is_some() || args.all || args.namespaces.is_given();
-    if is_whole || global.cluster.is_none() || args.dry_run.mode.is_some() {
+    if is_whole || args.dry_run.mode.is_some() {
+        return Ok(false);
+    }
+    let global = &args.namespaces.with_store(global)?;
+    if global.cluster.is_none() {
         return Ok(false);
     }
     let session = Session::open(global)?;
