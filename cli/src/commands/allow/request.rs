@@ -160,6 +160,11 @@ impl Args {
             is_server && !self.addresses && !names.is_empty() && inventory.index().is_for_cilium();
         let ends = match PeerType::from(&peer.kind) {
             PeerType::Entity => vec![name.clone()],
+            PeerType::Unmanaged => {
+                let cause =
+                    format!("Cilium does not manage {name}, so no label or CIDR selects it");
+                return Err(CommandError::negative(cause).with_hint("restart that pod"));
+            }
             _ if !self.cidr.is_empty() => {
                 let is_covered = |address| self.cidr.iter().any(|block| block.contains(&address));
                 if let Some(address) = addresses

@@ -168,6 +168,20 @@ fn drops_of_ciliums_proxies_get_their_rules(#[case] case: &str, #[case] expected
     assert!(run.code == 0 && environment.read("repo/policy.yaml").contains(expected), "{run}");
 }
 
+#[test]
+#[ignore = "needs ../shared; `make test-all` runs it"]
+fn a_pod_that_cilium_does_not_manage_gets_no_rule() {
+    let Some(environment) = with_case("repositories-3/gateway") else { return };
+    let flow = environment.read("drop.jsonl").replace("reserved:ingress", "reserved:unmanaged");
+    environment.write("drop.jsonl", flow.replace(r#""identity":8"#, r#""identity":3"#));
+    let (flags, files) =
+        ("--input-file drop.jsonl --cluster-state repo", environment.files("repo"));
+    let table = environment.run_ok(&format!("violations {flags}"));
+    let run = environment.run(&format!("allow {} --into repo {flags}", ids(&table)));
+    assert!(run.code == 1 && run.stderr.contains("restart that pod"), "{run}");
+    assert_eq!(environment.files("repo"), files);
+}
+
 #[rstest]
 #[case("release-end", "shop/deploy/web --to shop/helmrelease/wiki:8080", "+++ repo/policy.yaml")]
 #[case("namespace-ends", "namespace/billing --to namespace/shop:8080", "+++ repo/policy.yaml")]
