@@ -9,7 +9,6 @@ use netenf_objects::object::{Detail, PolicyKind, RawEntry, read_documents, take_
 use serde_json::Value;
 
 use crate::object_files::read_files;
-use crate::repository::Templates;
 
 /// The kinds of every cluster. By itself, `helm template` knows only their API versions.
 const BUILT_IN: [(&str, &str); 17] = [
@@ -111,17 +110,12 @@ impl Capabilities {
     }
 
     /// What the cluster may have instead, each with the doubt about a chart that depends on it.
-    pub(crate) fn alternatives(&self, templates: &Templates) -> Vec<(Self, &'static str)> {
+    pub(crate) fn alternatives(&self, tested_apis: &BTreeSet<String>) -> Vec<(Self, &'static str)> {
         let mut all = Vec::new();
-        if !templates.may_read_capabilities() {
-            return all;
-        }
         if !self.is_complete {
             let (mut with_policies, mut with_tested) = (self.clone(), self.clone());
             with_policies.add_policies(|_| true);
-            with_tested
-                .apis
-                .extend(templates.tested_apis.iter().filter(|api| !is_removed(api)).cloned());
+            with_tested.apis.extend(tested_apis.iter().filter(|api| !is_removed(api)).cloned());
             let doubt = "its policies depend on an API that the files neither use nor define";
             let others = [with_policies, with_tested].into_iter().filter(|other| other != self);
             all.extend(others.map(|other| (other, doubt)));

@@ -152,7 +152,7 @@ impl RenderArgs {
         };
         let capabilities = renderer.destination?.capabilities();
         let templates = Templates::read(renderer.input);
-        let others = capabilities.alternatives(&templates);
+        let others = templates.alternatives(capabilities);
         let others: Vec<_> = others.into_iter().filter_map(render).collect();
         Release::named(self.release.as_ref()?).uncertain(
             &templates,

@@ -109,7 +109,7 @@ impl<'a> Helm<'a> {
         let capabilities = self.capabilities(release, &values);
         let text = run(&capabilities)?;
         let templates = Templates::read(&folder.join("chart"));
-        let others = capabilities.alternatives(&templates);
+        let others = templates.alternatives(&capabilities);
         let others: Vec<_> =
             others.iter().filter_map(|(other, doubt)| Some((run(other).ok()?, *doubt))).collect();
         part.uncertain.extend(release.uncertain(&templates, namespace, &text, &others));

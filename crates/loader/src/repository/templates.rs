@@ -7,6 +7,8 @@ use std::sync::Arc;
 
 use netenf_input::Input;
 
+use crate::capabilities::Capabilities;
+
 /// The most bytes that are read of an archive. Helm refuses larger charts.
 const MAX_ARCHIVE: u64 = 100 << 20;
 
@@ -25,7 +27,7 @@ pub(crate) struct Templates {
     is_incomplete: bool,
     has_capabilities: bool,
     /// The APIs that they ask for by name.
-    pub(crate) tested_apis: BTreeSet<String>,
+    tested_apis: BTreeSet<String>,
     /// Whether a file with a policy reads objects of the cluster, or asks whether this is an upgrade.
     pub(super) policy_reads_cluster: bool,
 }
@@ -38,9 +40,13 @@ impl Templates {
         Self { is_incomplete: read.is_err(), ..all }
     }
 
-    /// Whether they may ask for the cluster's APIs or version.
-    pub(crate) const fn may_read_capabilities(&self) -> bool {
-        self.has_capabilities || self.is_incomplete
+    /// The capabilities besides the `known` ones for which they may give other objects, each with its doubt.
+    pub(crate) fn alternatives(&self, known: &Capabilities) -> Vec<(Capabilities, &'static str)> {
+        if self.has_capabilities || self.is_incomplete {
+            known.alternatives(&self.tested_apis)
+        } else {
+            Vec::new()
+        }
     }
 
     /// Whether a template has more policies than were `rendered`.
