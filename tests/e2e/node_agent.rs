@@ -57,7 +57,12 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     make_traffic(&shop);
     await_equal(|| shop.proposals(), &expected("provider"));
     shop.promote(POLICY);
-    let plugin = |words: &str| Background::start(Cluster::shared().admin().plugin(words));
+    let plugin = |words: &str| {
+        // `install` needs Helm on the PATH.
+        let mut command = Cluster::shared().command(workspace_program("kubectl-netenf"));
+        command.args(words.split(' '));
+        Background::start(command)
+    };
     plugin(&format!("confirm {POLICY} -n provider"))
         .expect("blocked connections are not seen on node-1");
     plugin("install --dry-run").ends(0, &["install --set nodeAgent.reportDrops=true"]);

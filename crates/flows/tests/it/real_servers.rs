@@ -57,7 +57,8 @@ fn decodes_hubble_of_public_clusters() {
     assert_eq!(count(&flows, |flow| flow.direction == Some(Direction::Ingress)), 47);
     assert_eq!(count(&flows, |flow| flow.drop_reason == Some(DropReason::Policy)), 12);
     assert_eq!(count(&flows, |flow| flow.denied_by.is_some()), 1);
-    assert_eq!(count(&flows, |flow| flow.dns.is_some()), 3);
+    assert_eq!(count(&flows, |flow| flow.dns.is_some() && flow.event == Event::Response), 3);
+    assert_eq!(count(&flows, |flow| flow.dns.is_some() && flow.verdict == Verdict::Dropped), 1);
     assert_eq!(count(&flows, |flow| matches!(flow.transport, Transport::Tcp(_))), 94);
     assert_eq!(count(&flows, |flow| matches!(flow.transport, Transport::Icmp(_))), 10);
     assert_eq!(count(&flows, |flow| flow.source.address.is_none()), 0);
