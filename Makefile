@@ -26,7 +26,7 @@ DIST_URL ?= file://$(CURDIR)/target/dist
 # Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
 DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-cluster test-image fuzz generate bench-tools bench bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-cluster test-image fuzz generate bench-tools bench bench-agent bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -220,6 +220,12 @@ bench-tools: toolchain
 
 bench: bench-tools ## Measure beside the peers, and write docs/benchmarks.md, or only its SECTIONS; about two hours
 	$(BENCH) $(SECTIONS)
+
+# Both agents get the same profile, so that the ratios compare the code.
+bench-agent: bench-tools ## Write the section on the agent: an hour of known traffic, beside the agent of RELEASE; about 80 minutes
+	release=$$(tests/compat/build-release.sh $(RELEASE) netenf-agent); \
+	  $(CARGO) build --locked --release -p netenf-agent -p netenf-testkit --bin netenf-agent --bin generate-flows; \
+	  NETENF_BENCH_RELEASE=$$release/bin NETENF_BENCH_PROGRAMS=$${CARGO_TARGET_DIR:-target}/release $(BENCH) agent
 
 bench-review: bench-tools ## Write the section on the review: 10,000 proposals and 1,000 flows a second; about five minutes
 	$(BENCH) review

@@ -845,8 +845,8 @@ spec:
                 type: string
               learnedUntil:
                 description: >-
-                  The time of the newest counted observation; after a restart, older ones are
-                  skipped.
+                  The time of the newest observation when the status was written. Counts and
+                  times end there.
                 format: date-time
                 type: string
               ruleCount:

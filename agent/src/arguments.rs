@@ -91,7 +91,7 @@ pub(crate) struct ControllerArguments {
     #[arg(long, env = "NETENF_GRPC_BIND_ADDRESS", default_value = "127.0.0.1:9443")]
     pub(crate) grpc_bind_address: LoopbackAddress,
 
-    /// How often known violations are written to the status of policies, and waiting counts are saved
+    /// How often undecided violations are written to the status of policies
     #[arg(long, env = "NETENF_WNP_STATUS_UPDATE_INTERVAL", default_value = "30s", value_parser = duration::parse)]
     pub(crate) wnp_status_update_interval: Duration,
 

@@ -28,6 +28,7 @@ use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::policy_metrics::Metrics;
+use crate::violations::Reach;
 
 /// How often the index drops objects that were deleted a while ago.
 const CLEANUP_INTERVAL: Duration = Duration::from_mins(1);
@@ -151,8 +152,9 @@ impl Controller {
             self.changed_namespaces.extend(namespace_of_endpoints(object).cloned());
             namespaces.extend(namespace_of_endpoints(object).cloned());
         }
-        let could_reconcile = self.can_reconcile();
+        let (could_reconcile, reach) = (self.can_reconcile(), Reach::of(&change));
         self.update_index(change, time);
+        self.cache.lock().changed.add(reach);
         // These come first, so that a demoted workload returns before it loses its own policy.
         for namespace in &namespaces {
             self.enqueue(self.enforcement.application_keys(namespace));

@@ -23,8 +23,7 @@ use netenf_objects::Index;
 use netenf_proto::netenf::v1::controller_server::{Controller, ControllerServer};
 use netenf_proto::netenf::v1::{
     ExplainRequest, ExplainResponse, ListCountsRequest, ListCountsResponse, ListDropsRequest,
-    ListDropsResponse, ObjectCounts, StatusRequest, StatusResponse, WatchFlowsRequest,
-    WatchFlowsResponse,
+    ListDropsResponse, StatusRequest, StatusResponse, WatchFlowsRequest, WatchFlowsResponse,
 };
 use tokio::sync::{AcquireError, OwnedSemaphorePermit, Semaphore, watch as channel};
 use tokio_stream::wrappers::{ReceiverStream, TcpListenerStream};
@@ -40,6 +39,7 @@ use crate::status::SharedStatus;
 use crate::violations::monitored_policies;
 
 mod convert;
+mod counts;
 mod explain;
 mod filter;
 mod record;
@@ -153,17 +153,14 @@ impl Controller for LimitedService {
         &self,
         request: Request<ListCountsRequest>,
     ) -> Result<Response<ListCountsResponse>, Status> {
-        let namespace = request.into_inner().namespace;
-        let waiting = self.service.cache.lock().waiting_counts().into_iter();
-        let selected =
-            waiting.filter(|object| namespace.is_empty() || object.namespace == namespace);
-        let objects = selected.map(|object| ObjectCounts {
-            namespace: object.namespace,
-            name: object.name,
-            learned_until: object.stored_until.unwrap_or_default() / 1000,
-            counts: object.counts.0.iter().copied().collect(),
-        });
-        Ok(Response::new(ListCountsResponse { objects: objects.collect() }))
+        let (cache, request) = (self.service.cache.clone(), request.into_inner());
+        let response = tokio::task::spawn_blocking(move || counts::response(&cache, &request));
+        let mut response = response.await.map_err(|error| Status::internal(error.to_string()))?;
+        // What a standby has is from an earlier term.
+        if !self.service.leadership.is_held() {
+            response = ListCountsResponse::default();
+        }
+        Ok(Response::new(response))
     }
 
     async fn list_drops(

@@ -4,11 +4,10 @@
 //! changes (`pending_changes.rs`) and queues the keys, which the reconciler writes. It works on a
 //! snapshot of the learner on a thread of its own (`learning/flush_task.rs`), so learning continues.
 //!
-//! A new leader continues where the one before stopped (`resume.rs`), so that no flow is lost or
-//! counted twice. The reports of node agents are the exception: one that is written, but not
-//! acknowledged when the Lease is lost, is sent to the next leader and counted again.
+//! A new leader continues where the one before stopped (`resume.rs`), so that no rule, violation or
+//! row is lost.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::BTreeSet;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
@@ -23,8 +22,8 @@ use netenf_learn::{Config, Interruption, Timestamp};
 use netenf_objects::Index;
 use netenf_tls::CertificateStore;
 use tokio::sync::watch;
-use tokio::task::{JoinError, JoinHandle, JoinSet};
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::task::{JoinError, JoinHandle};
+use tokio::time::{MissedTickBehavior, interval};
 
 use crate::clock::now;
 use crate::drops::{DropEvents, SharedDrops};
@@ -33,8 +32,7 @@ use crate::memory::MemoryLimit;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{Flush, PendingChanges};
-use crate::resume::{Resume, format_annotation, parse_annotation};
-use crate::saved_counts::{CountStore, RestoredCounts, SavedCounts};
+use crate::resume::{format_annotation, parse_annotation, while_receiving};
 use crate::source::{Flows, History, Source};
 use crate::status::SharedStatus;
 use flush_task::{FinishedFlush, FlushTask};
@@ -48,7 +46,6 @@ mod expiry;
 mod flush_task;
 mod metrics;
 mod missing_agents;
-mod overlap;
 mod restarts;
 mod silence;
 mod sockets;
@@ -57,9 +54,6 @@ mod term;
 
 /// Maximum number of records that are taken from the source at once.
 const BATCH: usize = 256;
-
-/// How long learning waits at most until saved counts are restored.
-const RESTORE_TIME: Duration = Duration::from_mins(1);
 
 /// How often written reports are acknowledged at the end.
 const ACKNOWLEDGE_INTERVAL: Duration = Duration::from_millis(50);
@@ -85,8 +79,6 @@ pub(crate) struct Learning {
     /// Kinds that are not indexed yet.
     pub(crate) pending_kinds: watch::Receiver<BTreeSet<Kind>>,
     pub(crate) leadership: Leadership,
-    /// Saves the counts that wait to be written; `None` if each start counts everything again.
-    pub(crate) count_store: Option<CountStore>,
     /// `None` if no connection tables are written.
     pub(crate) table_writer: Option<Writer>,
     pub(crate) cache: SharedObjectCache,
@@ -137,29 +129,25 @@ impl Learning {
         leadership: &mut Leadership,
         stop: &mut watch::Receiver<bool>,
     ) {
-        let source = self.source.lease_name();
+        let name = self.source.lease_name();
+        let is_lossy = self.source.history() == History::None;
+        let source = if is_lossy { while_receiving(&name) } else { name.clone() };
         self.status.start_term();
         self.drops.start_term();
         self.source_states.send_replace(State::Connecting);
-        // Changes of an earlier term would be written beside the restored counts.
-        self.cache.lock().pending = PendingChanges::new(None);
-        let restored = tokio::select! {
-            restored = self.restore_counts() => restored,
-            () = leadership.changed_from(true) => return,
-            _ = stop.wait_for(|stop| *stop) => return,
-        };
-        let written_until = self.written_until(leadership, &source);
-        // Replaces the annotation of an earlier term, which may be older than the one in the Lease.
-        self.annotate_lease(&source, written_until);
+        let written_until =
+            leadership.annotation().and_then(|text| parse_annotation(&text, &source));
         tracing::info!(source, since = ?written_until, "learning started");
-        let (mut term, mut flows) = self.start_term(written_until, &restored);
+        let (mut term, mut flows) = self.start_term(written_until);
+        // Replaces the annotation of an earlier term, which may be older than the one in the Lease.
+        self.annotate_lease(&source, if is_lossy { Some(now()) } else { written_until });
         let tables = TableWriter::start(self);
         let mut sockets = SocketServer::start(self.sockets.as_ref());
         let mut flushes = interval(self.flush_interval);
         flushes.reset();
         flushes.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let (mut is_open, mut records) = (true, Vec::with_capacity(BATCH));
-        let (mut running, mut saving) = (RunningFlush::default(), JoinSet::new());
+        let mut running = RunningFlush::default();
         let mut backlog_checks = interval(BACKLOG_INTERVAL);
         let mut final_state = State::Idle;
         let must_stop = loop {
@@ -181,7 +169,6 @@ impl Learning {
                     running.start(task);
                     if running.0.is_none() {
                         self.report_progress(&source, &flows);
-                        self.save_counts(&mut term, &mut saving);
                         if !is_open {
                             // Reported after the last flush: by then all flows are learned, and
                             // wait to be written.
@@ -197,7 +184,6 @@ impl Learning {
                     tables.wake();
                     backlog_checks.reset();
                     self.report_progress(&source, &flows);
-                    self.save_counts(&mut term, &mut saving);
                     if !is_open {
                         flushes.reset_immediately();
                     }
@@ -213,36 +199,35 @@ impl Learning {
         if !must_stop {
             return;
         }
-        if self.source.history() == History::None {
+        if is_lossy {
             // The senders were told that these records have arrived.
             flows.records.close();
             while let Some(delivery) = flows.records.recv().await {
                 term.receive(delivery);
             }
         }
-        let is_complete = tokio::task::block_in_place(|| term.finish());
+        tokio::task::block_in_place(|| term.finish());
         self.report_progress(&source, &flows);
-        tokio::join!(tables.finish(), self.acknowledge_rest(&mut term));
+        tokio::join!(tables.finish(), self.wait_for_facts(&mut term));
         term.acknowledge_written();
-        let has_all_rows = self.cache.lock().pending.tables.count_waiting() == 0;
-        if is_complete && has_all_rows && leadership.is_held() {
-            while saving.join_next().await.is_some() {}
-            self.save_end().await;
+        self.report_progress(&source, &flows);
+        if is_lossy && self.has_written_facts() {
+            self.annotate_lease(&name, Some(now()));
         }
     }
 
     /// Starts the learner and the source where the leader before stopped.
-    fn start_term(
-        self: &Arc<Self>,
-        written_until: Option<Timestamp>,
-        restored: &RestoredCounts,
-    ) -> (Term, Flows) {
-        let mut term = Term::new(self, self.resume(written_until, &restored.objects));
+    fn start_term(self: &Arc<Self>, written_until: Option<Timestamp>) -> (Term, Flows) {
         let history = self.source.history();
-        if let (History::None, Some(since)) = (history, restored.incomplete_since) {
+        let resumed_at =
+            written_until.filter(|_| matches!(history, History::Complete | History::Recent));
+        self.cache.lock().pending = PendingChanges::new(resumed_at);
+        let mut term = Term::new(self, resumed_at);
+        if let (History::None, Some(since)) = (history, written_until) {
+            tracing::warn!("the leader before did not end properly, so some flows may be missing");
             term.receive(Delivery::Interruption(Interruption { node: None, since, until: now() }));
         }
-        let start = match written_until {
+        let start = match resumed_at {
             // Without a Lease, each start would count the server's history again.
             None if history == History::Recent => Start::At(now()),
             None | Some(Timestamp(0)) => Start::Oldest,
@@ -252,50 +237,9 @@ impl Learning {
         (term, Arc::clone(&self.source).start(start, tls, states))
     }
 
-    /// Adds the counts that the leader before saved to the objects.
-    async fn restore_counts(&self) -> RestoredCounts {
-        let Some(store) = &self.count_store else { return RestoredCounts::default() };
-        let restored = timeout(RESTORE_TIME, store.restore()).await.unwrap_or_else(|_| {
-            tracing::warn!("restoring saved counts takes too long; learning without the others");
-            RestoredCounts::default()
-        });
-        if self.source.history() == History::None && restored.incomplete_since.is_none() {
-            // From now on, the next leader has to record a gap if this one is killed.
-            let (collected, objects) = (now(), Vec::new());
-            store.save(&SavedCounts { collected, until: None, is_final: false, objects }).await;
-        }
-        restored
-    }
-
-    /// Starts to save the counts that wait, if there are new ones and the last ones are saved.
-    fn save_counts(&self, term: &mut Term, saving: &mut JoinSet<()>) {
-        while saving.try_join_next().is_some() {}
-        if let Some(store) = self.count_store.clone()
-            && saving.is_empty()
-            && let Some(counts) = term.take_counts_to_save()
-        {
-            saving.spawn(async move { store.save(&counts).await });
-        }
-    }
-
-    /// Saves, once everything is written, that no count is missing.
-    async fn save_end(&self) {
-        let Some(store) = &self.count_store else { return };
-        self.queue.wait_until_idle().await;
-        let until = self.cache.lock().pending.written_until();
-        let counts = SavedCounts { collected: now(), until, is_final: true, objects: Vec::new() };
-        store.save(&counts).await;
-    }
-
-    /// The time until which earlier leaders wrote everything from `source`; `None` if it is
-    /// unknown, or if the source never repeats flows.
-    fn written_until(&self, leadership: &Leadership, source: &str) -> Option<Timestamp> {
-        match self.source.history() {
-            History::Complete | History::Recent => {
-                parse_annotation(&leadership.annotation()?, source)
-            }
-            History::Unwritten | History::None => None,
-        }
+    fn has_written_facts(&self) -> bool {
+        let cache = self.cache.lock();
+        cache.pending.written_flushes() == cache.pending.flushes()
     }
 
     fn annotate_lease(&self, source: &str, written_until: Option<Timestamp>) {
@@ -303,26 +247,15 @@ impl Learning {
         self.lease_annotation.send_replace(annotation);
     }
 
-    /// Clears the pending changes and continues from `written_until`.
-    fn resume(
-        &self,
-        written_until: Option<Timestamp>,
-        restored: &HashMap<ObjectKey, Timestamp>,
-    ) -> Resume {
-        let mut cache = self.cache.lock();
-        cache.pending = PendingChanges::new(written_until);
-        Resume::new(written_until, &cache, restored)
-    }
-
-    /// Acknowledges reports of node agents while the last changes are written, each as soon as
+    /// Waits until the last facts are written, and acknowledges each report of a node agent as soon as
     /// possible: the agents send the others to the next leader. One object that cannot be written
     /// must not delay all reports, since the process ends in a few seconds.
-    async fn acknowledge_rest(&self, term: &mut Term) {
+    async fn wait_for_facts(&self, term: &mut Term) {
         let mut ticks = interval(ACKNOWLEDGE_INTERVAL);
         let idle = self.queue.wait_until_idle();
         tokio::pin!(idle);
         let mut is_idle = false;
-        while term.has_unacknowledged() && !is_idle {
+        while !self.has_written_facts() && !is_idle {
             tokio::select! {
                 () = &mut idle => is_idle = true,
                 _ = ticks.tick() => {}

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::ObjectMeta;
 use netenf_analysis::monitor::SharedLabels;
 use netenf_api::metadata::APPLICATION_LABEL;
@@ -20,9 +21,9 @@ use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 use serde_json::Value;
 
 use crate::compressed::Compressed;
-use crate::micro_time::end_of_microsecond;
 use crate::object_key::ObjectKey;
-use crate::pending_changes::{PendingChanges, SavedObject};
+use crate::pending_changes::PendingChanges;
+use crate::violations::ChangedObjects;
 
 mod default_deny;
 mod policy;
@@ -46,6 +47,8 @@ pub(crate) struct ObjectCache {
     /// them.
     unreadable: BTreeMap<(Kind, ObjectKey), UnreadableObject>,
     pub(crate) pending: PendingChanges,
+    /// What may change a verdict, since the last flush.
+    pub(crate) changed: ChangedObjects,
     /// As of the last flush.
     pub(crate) successes: Arc<netenf_reconcile::Successes>,
 }
@@ -134,18 +137,23 @@ impl ObjectCache {
         of_kind(Kind::Policy).or_else(|| of_kind(Kind::Proposal))
     }
 
-    /// The counts that the objects lack.
-    pub(crate) fn waiting_counts(&mut self) -> Vec<SavedObject> {
-        let Self { pending, proposals, policies, .. } = self;
-        // As in the plans of the reconciler, the policy comes first.
-        let stored_until = |key: &ObjectKey| {
-            let until = match (policies.get(key), proposals.get(key)) {
-                (Some(policy), _) => policy.outline.status.as_ref()?.learned_until.clone(),
-                (None, proposal) => proposal?.decompress()?.status?.learned_until,
-            };
-            end_of_microsecond(&until?)
-        };
-        pending.waiting_counts(stored_until)
+    /// The `learnedUntil` of the policy with that key, or else of the proposal.
+    pub(crate) fn learned_until(&self, key: &ObjectKey) -> Option<MicroTime> {
+        match self.outline(key) {
+            Some(policy) => policy.status.as_ref()?.learned_until.clone(),
+            None => self.proposal(key)?.status?.learned_until,
+        }
+    }
+
+    /// The namespaces in which an agent has learned something.
+    pub(crate) fn learned_namespaces(&self) -> BTreeSet<String> {
+        let mut namespaces = BTreeSet::new();
+        for key in self.policies.keys().chain(self.proposals.keys()) {
+            if !namespaces.contains(&key.namespace) && self.learned_until(key).is_some() {
+                namespaces.insert(key.namespace.clone());
+            }
+        }
+        namespaces
     }
 
     /// All proposals and policies that cannot be read.
@@ -194,6 +202,13 @@ impl ObjectCache {
                 let key = ObjectKey::of(&policy.metadata)?;
                 self.pending.object_changed(&key, policy.metadata.resource_version.as_deref());
                 self.unreadable.remove(&(Kind::Policy, key.clone()));
+                // Outside clients of a port are acknowledged together, by an uncovered item.
+                self.pending.retain_repeats(&key, |repeat| {
+                    let mut acknowledged =
+                        policy.status.iter().flat_map(|status| &status.acknowledged_violations);
+                    repeat.source.namespace.is_none()
+                        || acknowledged.any(|entry| entry.violation.id == repeat.id)
+                });
                 let mut cached = CachedPolicy::new(policy)?;
                 let earlier =
                     self.policies.get(&key).and_then(|earlier| earlier.monitored.as_ref());

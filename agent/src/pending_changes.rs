@@ -1,8 +1,11 @@
 //! What was learned and is not written to the API server yet, by workload and direction.
 //!
+//! *Facts* are written at once: a new rule, item or row, and an unexpected denial. Undecided
+//! violations are written when [`PendingChanges::release_violations`] is called. Other counts and
+//! times go with the next fact of their object, or else when the budget has room (`budget.rs`).
+//!
 //! The learner's counts only grow. Each write therefore adds what was counted since the one before
-//! (`ConnectionCounts`). New rules are written at once, counts alone after [`COUNTS_INTERVAL`], and
-//! violations when [`PendingChanges::release_violations`] is called.
+//! (`ConnectionCounts`). A write that gets no answer is repeated, and may add its counts twice.
 //!
 //! A known flow only adds to the counts that wait ([`PendingChanges::add_counts`]). A proposal is
 //! built shortly before it is written: the API server is much slower than learning, so the others
@@ -11,47 +14,39 @@
 //! 1. [`PendingChanges::draft`] returns what there is to write.
 //! 2. [`PendingChanges::finish_draft`] removes it once it is written. After a failure it stays, and
 //!    the next draft contains it again.
-//! 3. If no answer came ([`PendingChanges::mark_unanswered`]), `status.learnedUntil` of the stored
-//!    object shows whether the draft was written ([`PendingChanges::resolve_unanswered`]).
 //!
-//! [`PendingChanges::waiting_counts`] returns counts that wait, which are saved elsewhere in the
-//! meantime (`saved_counts.rs`).
-//!
-//! [`PendingChanges::written_until`] is the time until which everything is written. The Lease
+//! [`PendingChanges::written_until`] is the time until which all facts are written. The Lease
 //! passes it on to the next leader (`resume.rs`). A test of `learning.rs` kills the agent between
 //! any two writes.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use netenf_api::Violation;
 use netenf_learn::proposal::{Proposal, SharedParts};
 use netenf_learn::{Direction, Limits, Timestamp, Workload};
 use netenf_proposals::waiting_counts::WaitingCounts;
 
-use crate::micro_time::round_up_to_microsecond;
 use crate::object_key::ObjectKey;
-use change::{PendingChange, Progress, StoredUntil, UnansweredWrite, merge_with_limit};
+use budget::Budget;
+use change::{PendingChange, Progress, merge_with_limit};
 
+#[cfg(test)]
+pub(crate) use budget::{STATUS_INTERVAL, TABLE_INTERVAL};
 pub(crate) use draft::{Draft, DraftOutcome, LearnedProposal};
-pub(crate) use saved_object::SavedObject;
 pub(crate) use tables::{NewTraffic, PendingTables, TableDraft, WrittenTable};
 
 mod backlog;
+mod budget;
 mod change;
 mod draft;
-mod saved_object;
 mod tables;
-
-/// How long changed counts wait if nothing else changed. Writing them with each flush would
-/// overload the API server.
-pub(crate) const COUNTS_INTERVAL: Duration = Duration::from_mins(10);
 
 /// Whether changed counts may wait for a later flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Flush {
-    /// They wait until [`COUNTS_INTERVAL`] has passed. Holds the time of the flush.
+    /// They wait for the budget. Holds the time of the flush.
     Periodic(Instant),
     /// They are written, since no flush follows.
     Final,
@@ -71,6 +66,19 @@ pub(crate) struct PendingChanges {
     parts: SharedParts,
     /// Whether the last flush left proposals for a later one.
     has_backlog: bool,
+    budget: Budget,
+    /// An earlier leader has counted the flows until then.
+    resumed_at: Option<Timestamp>,
+    /// From this time on, this leader has counted every flow.
+    counted_since: Option<Timestamp>,
+}
+
+/// The counts that an object lacks.
+#[derive(Debug)]
+pub(crate) struct WaitingObject {
+    pub(crate) key: ObjectKey,
+    pub(crate) counts: WaitingCounts,
+    pub(crate) acknowledged: Vec<Violation>,
 }
 
 // === impl PendingChanges ===
@@ -78,7 +86,7 @@ pub(crate) struct PendingChanges {
 impl PendingChanges {
     /// No pending changes; an earlier leader wrote everything until `written_until`.
     pub(crate) fn new(written_until: Option<Timestamp>) -> Self {
-        Self { flushed_until: written_until, ..Self::default() }
+        Self { flushed_until: written_until, resumed_at: written_until, ..Self::default() }
     }
 
     /// Records that more than counts may have changed in a proposal.
@@ -94,18 +102,20 @@ impl PendingChanges {
         let progress = self.progress();
         let change = self.changes.entry(key).or_default();
         change.subject.get_or_insert_with(|| (new.subject.clone(), new.direction));
-        change.add_counts(new, flush.time());
-        // The rules of a deleted object return with their next connection.
-        if change.lacks_deleted_rules {
+        let uses_pruned_rule = change.add_counts(new, flush.time());
+        // Pruned rules and those of a deleted object return with their next connection.
+        if uses_pruned_rule || change.lacks_deleted_rules {
             change.is_outdated = true;
+            change.is_stale |= uses_pruned_rule;
             change.written_before.get_or_insert(progress);
         }
     }
 
-    /// Whether counts that were due at `time` are not written yet.
-    pub(crate) fn has_counts_due_at(&self, time: Instant) -> bool {
-        let mut changes = self.changes.values().filter(|change| !change.is_given_up);
-        changes.any(|change| change.has_due_counts(Flush::Periodic(time)))
+    /// Lets the next flush compare the object with what was learned, even if only numbers changed.
+    pub(crate) fn request_comparison(&mut self, key: &ObjectKey) {
+        if let Some(change) = self.changes.get_mut(key) {
+            change.is_stale = true;
+        }
     }
 
     /// Adds the current state of a proposal, observed until `until`. Returns whether there is
@@ -135,17 +145,15 @@ impl PendingChanges {
             || (change.is_absent && has_new_counts);
         if has_new_counts {
             change.counts_since.get_or_insert_with(|| flush.time());
-        } else {
-            change.counts_since = None;
         }
         change.flushed = has_new_counts.then(|| (total, counts.clone()));
-        let is_due = change.has_due_counts(flush);
+        change.clear_time_if_counted();
+        let is_due = has_new_counts && change.has_due_counts(flush);
         if !must_compare && !is_due && change.learned.is_none() {
             change.clear_progress_if_written();
             return false;
         }
-        // The counts of a periodic flush are saved elsewhere, and that must not wait for them.
-        if must_compare || (is_due && flush == Flush::Final) {
+        if must_compare {
             change.written_before.get_or_insert(progress);
         }
         let proposal = self.parts.pack(proposal);
@@ -155,33 +163,38 @@ impl PendingChanges {
         true
     }
 
-    /// The counts that the objects lack, sorted. `stored_until` returns the time until which a stored
-    /// object counts, if it is not known yet.
-    pub(crate) fn waiting_counts(
-        &mut self,
-        stored_until: impl Fn(&ObjectKey) -> Option<Timestamp>,
-    ) -> Vec<SavedObject> {
-        let objects = self.changes.iter_mut().filter_map(|(key, change)| {
-            let counts = change.waiting.clone().filter(|counts| !counts.is_empty())?;
-            let until = match change.stored_until {
-                StoredUntil::Known(until) => until,
-                StoredUntil::Unknown => stored_until(key),
-            };
-            change.stored_until = StoredUntil::Known(until);
-            Some(SavedObject::new(key, until, counts))
+    /// The counts that the objects of a namespace lack, or those of all.
+    pub(crate) fn waiting_objects(&self, namespace: Option<&str>) -> Vec<WaitingObject> {
+        let selected = self.changes.iter().filter(|(key, change)| {
+            change.counts_since.is_some() && namespace.is_none_or(|name| key.namespace == name)
         });
-        let mut objects: Vec<_> = objects.collect();
-        objects.sort_unstable_by(|a, b| (&a.namespace, &a.name).cmp(&(&b.namespace, &b.name)));
+        let objects = selected.map(|(key, change)| WaitingObject {
+            key: key.clone(),
+            counts: change.waiting.clone().unwrap_or_default(),
+            acknowledged: change.repeats.clone(),
+        });
         objects
+            .filter(|object| !object.counts.is_empty() || !object.acknowledged.is_empty())
+            .collect()
     }
 
-    /// The keys to queue at the end of a flush: those with a proposal to write, and those that were
-    /// awaited.
+    /// The counts that the rules and items of that key lack.
+    pub(crate) fn waiting_counts(&self, key: &ObjectKey) -> Option<&WaitingCounts> {
+        self.changes.get(key)?.waiting.as_ref()
+    }
+
+    /// From when on this leader has counted every flow.
+    pub(crate) fn counted_since(&self) -> Option<Timestamp> {
+        self.counted_since
+    }
+
+    /// The keys to queue at the end of a flush: those with a proposal or due counts to write, and
+    /// those that were awaited.
     pub(crate) fn take_keys_to_queue(&mut self) -> Vec<ObjectKey> {
         let mut keys = Vec::new();
         for (key, change) in &mut self.changes {
             let was_awaited = !change.is_outdated && std::mem::take(&mut change.is_awaited);
-            if change.learned.is_some() || was_awaited {
+            if change.learned.is_some() || change.are_counts_due || was_awaited {
                 keys.push(key.clone());
             }
         }
@@ -199,18 +212,9 @@ impl PendingChanges {
         self.changes.retain(|_, change| {
             change.has_expired_rules = true;
             change.is_waiting()
+                || !change.repeats.is_empty()
                 || change.subject.as_ref().is_some_and(|subject| remaining.contains(subject))
         });
-    }
-
-    /// Records that the stored object already holds the proposal's counts: an earlier leader wrote
-    /// them.
-    pub(crate) fn assume_written(&mut self, key: ObjectKey, proposal: &Proposal) {
-        let change = self.changes.entry(key).or_default();
-        (change.subject, change.waiting) =
-            (Some((proposal.subject.clone(), proposal.direction)), None);
-        change.written_total = proposal.activity();
-        change.written_counts = proposal.counts();
     }
 
     /// Adds violations of the policy with that key.
@@ -224,12 +228,21 @@ impl PendingChanges {
     }
 
     /// Adds connections to the table of a namespace.
-    pub(crate) fn add_traffic(&mut self, namespace: &str, new: &NewTraffic, now: Timestamp) {
+    pub(crate) fn add_traffic(
+        &mut self,
+        namespace: &str,
+        new: NewTraffic,
+        now: (Timestamp, Instant),
+    ) {
         self.tables.add(namespace, new, self.progress(), now);
     }
 
-    /// Ends a flush: everything observed until `until` was added.
-    pub(crate) fn finish_flush(&mut self, until: Option<Timestamp>) {
+    /// Ends a flush: everything observed in `window` was added.
+    pub(crate) fn finish_flush(&mut self, window: Option<(Timestamp, Timestamp)>) {
+        let (first, until) = window.unzip();
+        if self.counted_since.is_none() && first.is_some() {
+            self.counted_since = first.max(self.resumed_at);
+        }
         self.flushed_until = self.flushed_until.max(until);
         self.flushes += 1;
         self.parts.remove_unused();
@@ -271,18 +284,22 @@ impl PendingChanges {
     /// Includes everything that waits in the next drafts, since no flush follows. Returns the keys.
     pub(crate) fn release_all(&mut self) -> Vec<ObjectKey> {
         drop(self.release_violations());
-        let waiting = self.changes.iter().filter(|(_, change)| change.is_waiting());
-        waiting.map(|(key, _)| key.clone()).collect()
+        let mut waiting = Vec::new();
+        for (key, change) in &mut self.changes {
+            change.are_counts_due = true;
+            if change.is_waiting() || !change.repeats.is_empty() {
+                waiting.push((change.written_before.is_none(), change.counts_since, key.clone()));
+            }
+        }
+        // There may not be time for all, so facts come first, and then the oldest counts.
+        waiting.sort_unstable();
+        waiting.into_iter().map(|(.., key)| key).collect()
     }
 
-    /// Returns what there is to write to the objects with that key, which hold everything until
-    /// `stored_until`.
-    ///
-    /// A status has one time until which it counts. Rules and violations of the same time are
-    /// therefore written together, and nothing is written of a flush that is not finished.
-    pub(crate) fn draft(&mut self, key: &ObjectKey, stored_until: Option<Timestamp>) -> Draft {
+    /// Returns what there is to write to the objects with that key. It has nothing of a flush that is
+    /// not finished, whose violations may belong to it.
+    pub(crate) fn draft(&mut self, key: &ObjectKey) -> Draft {
         let Some(change) = self.changes.get_mut(key) else { return Draft::default() };
-        change.stored_until = StoredUntil::Known(stored_until);
         let learned = change.learned.clone();
         let learned = learned.filter(|learned| learned.until <= self.flushed_until);
         if change.are_violations_due || learned.is_some() {
@@ -291,12 +308,14 @@ impl PendingChanges {
             let dropped = merge_with_limit(&mut change.drafted_violations);
             self.dropped_violations = self.dropped_violations.saturating_add(dropped);
         }
+        let is_due = learned.as_ref().is_some_and(|learned| learned.is_due)
+            || (change.are_counts_due && !change.repeats.is_empty());
         let learned = learned.map(|learned| {
             let unwritten = change.unwritten(&learned.proposal.unpack());
             (learned, unwritten)
         });
-        let violations = change.drafted_violations.clone();
-        Draft { learned, violations, until: self.flushed_until, stored_until }
+        let (violations, repeats) = (change.drafted_violations.clone(), change.repeats.clone());
+        Draft { learned, violations, repeats, is_due, until: self.flushed_until }
     }
 
     /// Whether drafts of that key leave out what was learned, because its proposal is not built or
@@ -314,21 +333,48 @@ impl PendingChanges {
         &mut self,
         key: &ObjectKey,
         draft: &Draft,
-        outcome: DraftOutcome,
+        mut outcome: DraftOutcome,
     ) -> Vec<Violation> {
         let Some(change) = self.changes.get_mut(key) else { return Vec::new() };
+        if let DraftOutcome::Skipped { keep_counts, .. } = &mut outcome {
+            *keep_counts &= self.resumed_at.is_none() || draft.until > self.resumed_at;
+        }
         if let Some((learned, _)) = &draft.learned {
             change.finish_learned(learned, outcome);
         }
-        if outcome == DraftOutcome::Written {
-            change.is_refused = false;
-            let until = draft.until.map(round_up_to_microsecond);
-            change.stored_until = StoredUntil::Known(draft.stored_until.max(until));
+        let mut violations = std::mem::take(&mut change.drafted_violations);
+        match outcome {
+            DraftOutcome::Written => (change.is_refused, change.repeats) = (false, Vec::new()),
+            DraftOutcome::Skipped { keep_counts: true, .. } => {
+                change.add_repeats(std::mem::take(&mut violations));
+            }
+            DraftOutcome::Skipped { keep_counts: false, .. } => {
+                (violations, change.repeats) = (Vec::new(), Vec::new());
+            }
         }
-        change.unanswered = None;
-        let violations = std::mem::take(&mut change.drafted_violations);
+        change.are_counts_due &= !draft.is_due;
+        change.clear_time_if_counted();
         change.clear_progress_if_written();
-        if outcome == DraftOutcome::Written { violations } else { Vec::new() }
+        violations
+    }
+
+    /// Records which learned rules the stored proposal lacks, because a person has pruned them.
+    pub(crate) fn set_pruned_rules(&mut self, key: &ObjectKey, rules: Vec<u32>) {
+        if let Some(change) = self.changes.get_mut(key) {
+            change.pruned_rules = rules.into();
+        }
+    }
+
+    /// Forgets the repeats of violations that are no longer acknowledged.
+    pub(crate) fn retain_repeats(
+        &mut self,
+        key: &ObjectKey,
+        is_acknowledged: impl Fn(&Violation) -> bool,
+    ) {
+        if let Some(change) = self.changes.get_mut(key) {
+            change.repeats.retain(is_acknowledged);
+            change.clear_time_if_counted();
+        }
     }
 
     /// Records that the API server refused the latest draft of that key.
@@ -343,37 +389,11 @@ impl PendingChanges {
         self.changes.get(key).is_some_and(|change| change.is_refused)
     }
 
-    /// Records that no answer came to the write of `draft`, so that it may be written or not.
-    pub(crate) fn mark_unanswered(&mut self, key: &ObjectKey, draft: &Draft) {
-        // The write would not change `status.learnedUntil`, which therefore cannot show whether it
-        // happened.
-        if draft.stored_until >= draft.until {
-            return;
-        }
-        if let Some(change) = self.changes.get_mut(key) {
-            let learned = draft.learned.as_ref().map(|(learned, _)| Arc::clone(learned));
-            change.unanswered = Some(UnansweredWrite { learned, until: draft.until });
-        }
-    }
-
-    /// Removes an unanswered draft if it was written: the stored object holds everything until
-    /// `stored_until`.
-    pub(crate) fn resolve_unanswered(&mut self, key: &ObjectKey, stored_until: Option<Timestamp>) {
-        let Some(change) = self.changes.get_mut(key) else { return };
-        let written = change.unanswered.take_if(|write| stored_until >= write.until);
-        let Some(written) = written else { return };
-        if let Some(learned) = &written.learned {
-            change.finish_learned(learned, DraftOutcome::Written);
-        }
-        change.drafted_violations.clear();
-        change.clear_progress_if_written();
-    }
-
     /// Stops writing what the API server keeps refusing, until something new is learned or
     /// [`Self::retry_given_up`] is called. It does not hold back [`Self::written_until`].
     pub(crate) fn give_up(&mut self, key: &ObjectKey) {
         let Some(change) = self.changes.get_mut(key) else { return };
-        (change.is_given_up, change.is_stale) = (true, false);
+        (change.is_given_up, change.is_stale, change.are_counts_due) = (true, false, false);
         change.written_before.take_if(|_| !change.is_outdated);
         if let Some(learned) = change.learned.take() {
             change.compared_hash = Some(learned.content_hash);
@@ -403,8 +423,10 @@ impl PendingChanges {
         let Some(change) = self.changes.get_mut(key) else { return };
         if let Some((_, flushed)) = change.flushed.take() {
             change.written_total = change.written_counts.update_known(&flushed);
-            (change.counts_since, change.waiting) = (None, None);
+            change.waiting = None;
         }
+        (change.repeats, change.pruned_rules) = Default::default();
+        change.clear_time_if_counted();
         change.deleted_at = self.flushed_until;
         change.deleted_counts = Some(change.written_counts.clone());
         change.lacks_deleted_rules = true;
@@ -441,14 +463,6 @@ impl Flush {
         match self {
             Self::Periodic(now) => now,
             Self::Final => Instant::now(),
-        }
-    }
-
-    /// Whether counts that changed at `since` are written with this flush.
-    fn includes_counts(self, since: Instant) -> bool {
-        match self {
-            Self::Periodic(now) => now.duration_since(since) >= COUNTS_INTERVAL,
-            Self::Final => true,
         }
     }
 }

@@ -116,8 +116,8 @@ impl Reconciler {
                 Outcome::Done
             }
             Err(error) => {
-                if let Some(draft) = &draft {
-                    self.handle_failed_draft(key, draft, &error);
+                if draft.is_some() {
+                    self.report_refused_draft(key, &error.cause);
                 }
                 self.outcome_of_error(key, &error, draft.is_some())
             }
@@ -135,30 +135,22 @@ impl Reconciler {
         self.cache.lock().pending.finish_draft(key, draft, DraftOutcome::Written)
     }
 
-    /// Records why a draft was not written, or may not be, and publishes an Event if the API server
-    /// refused it.
-    fn handle_failed_draft(&self, key: &ObjectKey, draft: &Draft, error: &WriteError) {
-        let mut cache = self.cache.lock();
-        match &error.cause {
-            Cause::Unreachable(_) => cache.pending.mark_unanswered(key, draft),
-            Cause::Forbidden(_) | Cause::Invalid(_) | Cause::Failed(_) => {
-                cache.pending.mark_refused(key);
-                let resource_key = if cache.policies.contains_key(key) {
-                    ResourceKey::policy
-                } else {
-                    ResourceKey::proposal
-                };
-                drop(cache);
-                let object = resource_key(key.namespace.clone(), key.name.clone());
-                let message = format!("cannot write what was learned: {}", error.cause);
-                self.publish_event(reconcile::Event::new(
-                    object,
-                    ConditionReason::Refused,
-                    &message,
-                ));
-            }
-            _ => {}
+    /// Records that the API server refused a draft, and publishes an Event.
+    fn report_refused_draft(&self, key: &ObjectKey, cause: &Cause) {
+        if !matches!(cause, Cause::Forbidden(_) | Cause::Invalid(_) | Cause::Failed(_)) {
+            return;
         }
+        let mut cache = self.cache.lock();
+        cache.pending.mark_refused(key);
+        let resource_key = if cache.policies.contains_key(key) {
+            ResourceKey::policy
+        } else {
+            ResourceKey::proposal
+        };
+        drop(cache);
+        let object = resource_key(key.namespace.clone(), key.name.clone());
+        let message = format!("cannot write what was learned: {cause}");
+        self.publish_event(reconcile::Event::new(object, ConditionReason::Refused, &message));
     }
 
     /// Decides when the key is reconciled again after a failed write, which was a draft if

@@ -25,6 +25,11 @@ use crate::clock::now;
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::NewTraffic;
+use verdicts::Verdicts;
+
+pub(crate) use verdicts::{ChangedObjects, Reach};
+
+mod verdicts;
 
 /// For how long the index is locked at most, roughly.
 const LOCK_TIME: Duration = Duration::from_millis(20);
@@ -56,6 +61,10 @@ pub(crate) struct ViolationTracker {
     reclassified: Funnel,
     /// The policies of the last evaluation. Only what changed since is compiled again.
     monitor: Monitor,
+    /// The edges that need no evaluation.
+    pub(crate) verdicts: Verdicts,
+    /// The number of flows that the source has lost.
+    pub(crate) lost: u64,
     /// The connections so far on which the source and the policies disagree.
     pub(crate) differences: Differences,
     /// The handshakes that are not evaluated yet.
@@ -133,11 +142,11 @@ impl ViolationTracker {
         if policies.is_empty() && lock_index().plugin_policies().is_empty() {
             result.edges.clear();
         }
-        let has_traffic =
-            !(result.edges.is_empty() && result.denials.is_empty() && result.audited.is_empty());
         self.monitor.update(lock_index(), policies);
+        self.verdicts.follow(&self.monitor, Instant::now());
+        result.edges.retain(|edge| !self.verdicts.is_allowed(edge));
         self.enforcement.update(&self.monitor, lock_index, &mem::take(&mut self.handshakes), now());
-        let denied = if has_traffic { self.find_in_parts(index, &mut result) } else { Vec::new() };
+        let denied = self.find_in_parts(index, &mut result);
         let unexpected = denied.iter().filter(|denied| denied.is_unexpected);
         self.differences.unexpected += unexpected.map(|denied| denied.edge.count).sum::<u64>();
         self.add_reclassified(&funnel, &result.funnel);
@@ -191,8 +200,11 @@ impl ViolationTracker {
             }
             let started = Instant::now();
             let index = index.read().unwrap_or_else(PoisonError::into_inner);
-            denied.extend(monitor.find_violations(&index, result, &mut cache));
+            let found = monitor.find_violations(&index, result, &mut cache);
             let mut comparison = recorded::compare_with_source(monitor, &index, result, &mut cache);
+            let reported = found.iter().map(|denied| &denied.edge);
+            self.verdicts.add(&result.edges, reported.chain(&comparison.only_evaluated));
+            denied.extend(found);
             // The audited connection of an edge may be in another part.
             comparison.only_evaluated.retain(|edge| !audited_edges.contains(&edge.key()));
             self.differences.add(&comparison);

@@ -138,10 +138,9 @@ fn the_agent_continues_after_a_release(
     assert_eq!(warnings(&agent), [""; 0]);
 }
 
-/// The warnings of the agent, except that it has no right to save counts and tables.
+/// The warnings of the agent, except that it has no right to write tables.
 fn warnings(agent: &Agent) -> Vec<String> {
     let mut warnings = agent.warnings();
-    warnings.retain(|it| !(it.contains("netenf-waiting-counts") && it.contains("is forbidden")));
     warnings.retain(|line| !line.contains("cannot write connection tables"));
     warnings
 }

@@ -104,13 +104,13 @@ fn pruned_rules_return_unless_that_is_confirmed() {
         shop.get(NATIVE).is_some_and(|native| native["spec"]["egress"].is_array())
     };
     let prune = "prune --all -n shop --revert-after 1h";
-    run(plane, prune, &["unused for 40d", "gets its rules back"]);
+    run(plane, prune, &["unused for 39d", "gets its rules back"]);
     assert!(!has_rule(&shop));
     shop.run(&format!(
         "annotate --overwrite {POLICY} networkenforcer.kubewarden.io/revert-at=2020-01-01T00:00:00Z"
     ));
     shop.wait("the rule is back", has_rule);
-    run(plane, prune, &["unused for 40d"]);
+    run(plane, prune, &["unused for 39d"]);
     run(plane, "confirm --all -n shop", &["confirmed"]);
     assert!(
         !has_rule(&shop) && !shop.get(POLICY).unwrap()["metadata"].to_string().contains("revert-")

@@ -49,7 +49,6 @@ mod proxy;
 mod rbac;
 mod retries;
 mod review;
-mod saved_counts;
 mod scale;
 mod stale;
 mod store;

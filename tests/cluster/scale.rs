@@ -9,13 +9,12 @@
 )]
 
 use std::collections::HashMap;
-use std::path::Path;
 use std::time::Duration;
 
 use kube::api::{Api, DynamicObject};
 use kube::core::GroupVersionKind;
 use kube::discovery::ApiResource;
-use netenf_testkit::control_plane::{Client, ControlPlane, Options};
+use netenf_testkit::control_plane::Options;
 use netenf_testkit::generate::{GeneratedCluster, Traffic};
 use tokio::time::sleep;
 
@@ -25,6 +24,7 @@ use crate::{connect, eventually, new_plane};
 
 mod benchmark;
 mod feed;
+mod live_traffic;
 mod monitor_benchmark;
 pub(crate) mod usage;
 pub(crate) mod workloads;
@@ -34,39 +34,6 @@ mod write_counter;
 const LONG: Duration = Duration::from_mins(10);
 
 const FLUSHES: &str = "netenf_flush_duration_seconds_count";
-
-/// A generated cluster, and an agent that learns from `feed`.
-struct Cluster {
-    plane: ControlPlane,
-    client: kube::Client,
-    /// The agent's service account.
-    account: Client,
-    agent: Agent,
-    feed: Feed,
-    pods: usize,
-}
-
-impl Cluster {
-    async fn start(program: &Path, traffic: &Traffic, arguments: &[&str]) -> Self {
-        let plane = new_plane(Options::default());
-        let client = connect(plane.admin()).await;
-        let cluster = GeneratedCluster::of(traffic).unwrap();
-        let pods = workloads::create(&client, &cluster).await;
-        let feed = Feed::new(plane.folder());
-        let account = account(&plane);
-        let agent = start_agent(program, &account, &feed, arguments).await;
-        Self { plane, client, account, agent, feed, pods }
-    }
-}
-
-/// Starts an agent that learns from `feed`, and waits until it leads.
-async fn start_agent(program: &Path, account: &Client, feed: &Feed, arguments: &[&str]) -> Agent {
-    let endpoint = format!("--provider-endpoint={}", feed.path().display());
-    let replay = ["--provider-name=replay", &endpoint];
-    let agent = Agent::start_program(program, account, "one", &[&replay, arguments].concat());
-    eventually(LONG, "the agent leads", || count(&agent, "netenf_leader") == 1).await;
-    agent
-}
 
 fn count(agent: &Agent, metric: &str) -> u64 {
     agent.value(metric).unwrap_or_default() as u64
@@ -94,10 +61,14 @@ async fn writes_only_changes_under_load() {
         rate: 2_000,
         ..Traffic::default()
     };
-    // Saving the counts is one more flush, up to a status interval after the last flow.
-    let intervals = ["--learning-flush-interval=1s", "--wnp-status-update-interval=1h"];
-    let Cluster { plane: _plane, client, agent, feed, .. } =
-        Cluster::start(&Agent::program(), &traffic, &intervals).await;
+    let plane = new_plane(Options::default());
+    let client = connect(plane.admin()).await;
+    workloads::create(&client, &GeneratedCluster::of(&traffic).unwrap()).await;
+    let feed = Feed::new(plane.folder());
+    let endpoint = format!("--provider-endpoint={}", feed.path().display());
+    let arguments = ["--provider-name=replay", &endpoint, "--learning-flush-interval=1s"];
+    let agent = Agent::start_with(&account(&plane), "one", &arguments);
+    eventually(LONG, "the agent leads", || count(&agent, "netenf_leader") == 1).await;
     let counter = write_counter::WriteCounter::start(proposals(&client)).await;
     let before = agent.writes();
     let flow_writer = feed.write(&traffic);

@@ -1,6 +1,7 @@
 //! `kubectl netenf` with a cluster as its store.
 
 mod benchmark;
+mod counts;
 mod failure;
 mod namespace;
 mod parity;

@@ -45,7 +45,7 @@ fn a_prune_and_a_suspension_outlast_syncs(#[case] tool: Tool, #[case] warning: &
     rule["lastSeen"] = json!("2026-09-01T00:00:00Z");
     let status = json!({"rules": [rule], "learnedSince": "2026-09-01T00:00:00Z", "learnedUntil": "2026-10-11T00:00:00.000000Z"});
     shop.patch_status(POLICY, &json!({"status": status}));
-    delivery.run("prune --all -n shop --revert-after 1h", &["unused for 40d", warning]);
+    delivery.run("prune --all -n shop --revert-after 1h", &["unused for 39d", warning]);
     delivery.sync();
     delivery.pass_deadline();
     shop.wait("the limit has ended", |_| delivery.annotation("reverted").is_some());

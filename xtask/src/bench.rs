@@ -42,7 +42,7 @@ mod verdicts;
 type Section = (&'static str, Benchmark);
 
 /// The sections of a run that names none.
-const DEFAULT_SECTIONS: [Section; 17] = [
+const DEFAULT_SECTIONS: [Section; 16] = [
     ("recording", Function(recording::compare)),
     ("decoders", Function(decoders::run)),
     ("memory", Function(recording::measure_memory)),
@@ -56,15 +56,15 @@ const DEFAULT_SECTIONS: [Section; 17] = [
     ("languages", Function(languages::run)),
     ("names", Function(names::run)),
     ("monitor", Test("cluster", "scale::monitor_benchmark::figures")),
-    ("agent", Test("cluster", "scale::benchmark::figures")),
     ("sources", Test("cluster", "live::benchmark::figures")),
     ("plugin", Test("cluster", "store::benchmark::figures")),
     ("engine", Function(engine::run)),
 ];
 
 /// The sections that need root, many minutes or an earlier release.
-const OTHER_SECTIONS: [Section; 10] = [
+const OTHER_SECTIONS: [Section; 11] = [
     (RELEASE_SECTION, Function(release::run)),
+    ("agent", Test("cluster", "scale::benchmark::figures")),
     ("review", Test("cluster", "review::benchmark::figures")),
     ("node", Test("kernel", "benchmark::figures")),
     ("sockets", Test("kernel", "sockets::figures")),

@@ -6,7 +6,10 @@ use std::time::{Duration, Instant};
 use netenf_learn::{ClusterLookup, DeletedTraffic, Learner};
 
 use crate::object_cache::SharedObjectCache;
-use crate::pending_changes::COUNTS_INTERVAL;
+
+/// How long deleted workloads stay in memory. Counts of their rules that still wait then are only in
+/// the tables.
+pub(super) const EXPIRY_DELAY: Duration = Duration::from_mins(10);
 
 /// How long an object that cannot be written keeps deleted workloads in memory.
 const REFUSAL_TIME: Duration = Duration::from_hours(1);
@@ -16,7 +19,7 @@ const REFUSAL_TIME: Duration = Duration::from_hours(1);
 pub(super) enum Expiry {
     #[default]
     Idle,
-    /// Their last counts wait since that time.
+    /// They were found at that time.
     Waiting(DeletedTraffic, Instant),
     /// That number of flushes has everything about them. The last began at that time.
     Writing(DeletedTraffic, u64, Instant),
@@ -43,7 +46,6 @@ impl Expiry {
         let is_written = |flushes, since: Instant| {
             let cache = cache.lock();
             cache.pending.written_flushes() >= flushes
-                && !cache.pending.has_counts_due_at(since)
                 && (!cache.pending.has_given_up() || now >= since + REFUSAL_TIME)
         };
         match mem::take(self) {
@@ -52,7 +54,7 @@ impl Expiry {
                     .deleted_traffic()
                     .map_or(Self::Idle, |traffic| Self::Waiting(traffic, now));
             }
-            Self::Waiting(traffic, since) if now >= since + COUNTS_INTERVAL => {
+            Self::Waiting(traffic, since) if now >= since + EXPIRY_DELAY => {
                 *self = Self::Writing(traffic, cache.lock().pending.flushes() + 1, now);
                 return Duty::Write;
             }

@@ -1,21 +1,25 @@
 //! Finds what changed since the last flush, while learning continues.
 
 use std::collections::HashMap;
+use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
+use kube::ResourceExt as _;
+use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
-use netenf_learn::{BuildCache, Change, Direction, Snapshot, Workload};
+use netenf_learn::{BuildCache, Change, Direction, Snapshot, Timestamp, Workload};
 use netenf_objects::Index;
+use netenf_objects::time::api_time;
 
 use super::Learning;
 use crate::clock::now;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::Flush;
-use crate::saved_counts::SavedCounts;
+use crate::source::History;
 use crate::violations::{ViolationTracker, monitored_policies, watched_violations};
 
 /// How long an attempt may wait for the report of its answer. A stored item stays, so a closed port
@@ -32,6 +36,8 @@ pub(super) struct FlushTask {
     pub(super) receipts: Vec<Receipt>,
     pub(super) flush: Flush,
     pub(super) work: Work,
+    /// The leader before has written everything until then.
+    pub(super) resumed_at: Option<Timestamp>,
 }
 
 /// What a task has to do.
@@ -39,8 +45,6 @@ pub(super) struct FlushTask {
 pub(super) enum Work {
     /// Find all changes in a new snapshot.
     Flush {
-        /// Whether the counts that wait are saved.
-        saves_counts: bool,
         /// Whether the source has no more records. No proposal is then left for a later flush.
         has_ended: bool,
     },
@@ -53,8 +57,6 @@ pub(super) struct FinishedFlush {
     pub(super) violations: ViolationTracker,
     pub(super) built: BuildCache,
     pub(super) receipts: Vec<Receipt>,
-    /// The counts that no object holds, if they are saved.
-    pub(super) counts: Option<SavedCounts>,
     /// Whether an attempt was left for a later flush.
     pub(super) has_waiting_attempts: bool,
     /// Its snapshot, if some proposals are not built yet.
@@ -67,48 +69,58 @@ impl FlushTask {
     /// Adds the learned proposals and violations to the pending changes, and queues those that have
     /// to be written.
     pub(super) fn run(mut self) -> FinishedFlush {
-        let counts = match self.work {
-            Work::Flush { saves_counts, has_ended } => self.flush(saves_counts, has_ended),
+        match self.work {
+            Work::Flush { has_ended } => self.flush(has_ended),
             Work::Backlog => {
                 self.add_proposals(|_| false);
                 let keys = self.learning.cache.lock().pending.take_keys_to_queue();
                 self.learning.enqueue(keys);
-                None
             }
-        };
+        }
         let Self { learning, snapshot, violations, built, receipts, .. } = self;
         let has_waiting_attempts = snapshot.has_waiting_attempts();
         let has_backlog = learning.cache.lock().pending.has_backlog();
         let unfinished = has_backlog.then(|| Box::new(snapshot));
-        FinishedFlush { violations, built, receipts, counts, has_waiting_attempts, unfinished }
+        FinishedFlush { violations, built, receipts, has_waiting_attempts, unfinished }
     }
 
-    /// Returns the counts that no object holds, if they are saved.
-    fn flush(&mut self, saves_counts: bool, has_ended: bool) -> Option<SavedCounts> {
+    fn flush(&mut self, has_ended: bool) {
         let (started, until) = (Instant::now(), self.snapshot.last_observed());
         let result = self.add_changes();
-        let proposals = result.proposal_count;
-        let found = evaluate(&self.learning, &mut self.violations, result);
-        super::tables::collect(&self.learning, &std::mem::take(&mut self.violations.new_traffic));
+        let (proposals, window, lost) = (result.proposal_count, result.window, result.funnel.lost);
+        if mem::replace(&mut self.violations.lost, lost) < lost {
+            compare_trials(&self.learning);
+        }
+        let mut found = evaluate(&self.learning, &mut self.violations, result);
+        self.remove_written(&mut found);
+        let new_traffic = mem::take(&mut self.violations.new_traffic);
+        super::tables::collect(&self.learning, &new_traffic, self.flush.time());
         self.add_proposals(|key| has_ended || found.contains_key(key));
-        let learning = &self.learning;
-        report_drops(learning, &std::mem::take(&mut self.violations.new_drops));
+        let (learning, drops) =
+            (&Arc::clone(&self.learning), mem::take(&mut self.violations.new_drops));
+        self.report_drops(drops);
         let mut cache = learning.cache.lock();
         let mut changed = cache.pending.take_keys_to_queue();
         for (key, violations) in found {
             let is_urgent = cache
                 .outline(&key)
                 .is_some_and(|policy| has_new_unexpected_denial(policy, &violations));
+            let status = cache.outline(&key).and_then(|policy| policy.status.as_ref());
+            if status.is_some_and(|status| status.violations_truncated > Some(0)) {
+                cache.pending.tables.mark_cut_violations(&key.namespace);
+            }
             cache.pending.add_violations(key.clone(), violations);
             if is_urgent {
                 cache.pending.release_violations_of(&key);
                 changed.push(key);
             }
         }
-        cache.pending.finish_flush(until);
-        let waiting = saves_counts.then(|| cache.waiting_counts());
+        cache.pending.finish_flush(window);
         drop(cache);
-        learning.enqueue(changed);
+        // After the last flush, all keys are queued in the order of their importance.
+        if self.flush != Flush::Final {
+            learning.enqueue(changed);
+        }
         let funnel = self.violations.reclassify(self.built.funnel(&self.snapshot));
         let edges = self.built.working_edges();
         learning.status.set_learned(&funnel, edges, until, now());
@@ -116,7 +128,38 @@ impl FlushTask {
         learning.status.set_unenforced(self.violations.enforcement.proof());
         learning.metrics.set_differences(self.violations.differences);
         learning.metrics.observe_flush(started.elapsed());
-        waiting.map(|objects| SavedCounts { collected: now(), until, is_final: false, objects })
+    }
+
+    /// Removes the violations of flows that were read again, and that the leader before has written.
+    fn remove_written(&self, found: &mut HashMap<ObjectKey, Vec<Violation>>) {
+        let cache = self.learning.cache.lock();
+        // A server's flow from before that time may not have reached the leader before.
+        let may_be_late = self.learning.source.history() == History::Recent;
+        found.retain(|key, violations| {
+            violations.retain(|violation| {
+                !self.is_read_again(violation)
+                    || (may_be_late
+                        && cache.outline(key).is_some_and(|policy| !lists(policy, violation)))
+            });
+            !violations.is_empty()
+        });
+    }
+
+    fn is_read_again(&self, violation: &Violation) -> bool {
+        self.resumed_at.and_then(api_time).is_some_and(|time| violation.last_seen <= time)
+    }
+
+    /// Adds new drops by policies of others to the list, the metric and the Events.
+    fn report_drops(&self, drops: Vec<Violation>) {
+        let Learning { drops: list, metrics, drop_events, .. } = &*self.learning;
+        let (reported, new): (Vec<_>, Vec<_>) =
+            drops.into_iter().partition(|drop| self.is_read_again(drop));
+        list.add(&reported);
+        let connections = list.add(&new);
+        metrics.drops.add(&new);
+        if let Some(events) = drop_events {
+            events.publish(connections);
+        }
     }
 
     /// Adds new counts to the pending changes, and marks the proposals in which more has changed.
@@ -149,12 +192,13 @@ impl FlushTask {
     }
 }
 
-/// Adds new drops by policies of others to the list, the metric and the Events.
-fn report_drops(learning: &Learning, drops: &[Violation]) {
-    let connections = learning.drops.add(drops);
-    learning.metrics.drops.add(drops);
-    if let Some(events) = &learning.drop_events {
-        events.publish(connections);
+/// Lets the policies in a trial get a loss of flows at once, since `confirm` asks about it.
+fn compare_trials(learning: &Learning) {
+    let cache = &mut *learning.cache.lock();
+    for (key, policy) in &cache.policies {
+        if policy.outline.annotations().contains_key(REVERT_AT_ANNOTATION) {
+            cache.pending.request_comparison(key);
+        }
     }
 }
 
@@ -175,7 +219,7 @@ fn has_new_unexpected_denial(policy: &WorkloadNetworkPolicy, found: &[Violation]
 }
 
 /// Evaluates new connections by the current policies.
-pub(super) fn evaluate(
+fn evaluate(
     learning: &Learning,
     violations: &mut ViolationTracker,
     result: LearningResult,
@@ -184,6 +228,7 @@ pub(super) fn evaluate(
     violations.keeps_repeats = learning.sockets.is_some()
         || learning.source.provider() == netenf_proto::netenf::v1::Provider::Calico;
     violations.watched = watched_violations(&learning.cache.lock());
+    violations.verdicts.forget(mem::take(&mut learning.cache.lock().changed));
     let mut found = violations.evaluate(&learning.index, &policies, result);
     let mut cache = learning.cache.lock();
     cache.successes = Arc::new(violations.successes.clone());
@@ -208,7 +253,7 @@ pub(super) fn evaluate(
 }
 
 /// The key of the objects for the proposal's workload and direction.
-pub(super) fn key_of(proposal: &Proposal) -> ObjectKey {
+fn key_of(proposal: &Proposal) -> ObjectKey {
     key_of_subject(&proposal.subject, proposal.direction)
 }
 
@@ -217,7 +262,7 @@ fn key_of_subject(workload: &Workload, direction: Direction) -> ObjectKey {
 }
 
 /// Whether the policy's status has the violation, acknowledged or not.
-pub(super) fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
+fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
     policy
         .status
         .as_ref()

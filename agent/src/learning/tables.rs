@@ -3,7 +3,7 @@
 //! The agent does not keep the tables in memory. It reads one, adds what waits
 //! (`pending_changes/tables.rs`), and writes it if nobody has changed it meanwhile.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
@@ -19,13 +19,12 @@ use tokio::time::timeout;
 use super::Learning;
 use crate::clock::now;
 use crate::pending_changes::{NewTraffic, TableDraft, WrittenTable};
-use crate::resume::objects_counted_until;
 
 /// Number of tables that are written at the same time.
 const WRITERS: usize = 4;
 
 /// How often counts and failed writes are looked at. New rows do not wait for that.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Writes tables until it is finished or dropped.
 pub(super) struct TableWriter {
@@ -35,7 +34,7 @@ pub(super) struct TableWriter {
 }
 
 /// Adds new traffic to the pending tables of both of its ends.
-pub(super) fn collect(learning: &Learning, new: &NewTraffic) {
+pub(super) fn collect(learning: &Learning, new: &NewTraffic, flushed_at: Instant) {
     if learning.table_writer.is_none() {
         return;
     }
@@ -51,7 +50,7 @@ pub(super) fn collect(learning: &Learning, new: &NewTraffic) {
     add(&new.denied, |own| &mut own.denied);
     for (namespace, own) in by_namespace {
         if learning.config.scope.covers_namespace(&namespace) {
-            learning.cache.lock().pending.add_traffic(&namespace, &own, now());
+            learning.cache.lock().pending.add_traffic(&namespace, own, (now(), flushed_at));
         }
     }
     learning.metrics.set_tables(&learning.cache.lock().pending.tables);
@@ -65,9 +64,7 @@ impl TableWriter {
         let ((flushes, receiver), mut task) = (watch::channel(()), JoinSet::new());
         if let Some(writer) = learning.table_writer.clone() {
             let mut cache = learning.cache.lock();
-            let learned: BTreeSet<_> =
-                objects_counted_until(&cache).map(|(key, _)| key.namespace.clone()).collect();
-            for namespace in learned {
+            for namespace in cache.learned_namespaces() {
                 if learning.config.scope.covers_namespace(&namespace) {
                     cache.pending.tables.expect_table(namespace);
                 }
@@ -104,6 +101,7 @@ async fn run(learning: Arc<Learning>, writer: Writer, mut flushes: watch::Receiv
             write_all(&learning, &writer, &due[..due.len().min(4 * WRITERS)]).await;
         }
     }
+    learning.cache.lock().pending.tables.release_all();
     let rest = learning.cache.lock().pending.tables.due(None);
     write_all(&learning, &writer, &rest).await;
 }
@@ -121,7 +119,7 @@ async fn write(learning: Arc<Learning>, writer: Writer, namespace: String) {
     let mut cache = learning.cache.lock();
     let tables = &mut cache.pending.tables;
     match result {
-        Ok(written) => tables.finish(&namespace, written, Instant::now()),
+        Ok(written) => tables.finish(draft, written, Instant::now()),
         Err(error) => {
             tracing::debug!(namespace, %error, "a connection table was not written");
             if tables.put_back(draft, &error, Instant::now()) {
@@ -143,6 +141,7 @@ async fn try_write(
 ) -> Result<WrittenTable, Cause> {
     let stored: Option<ConnectionTable> = writer.read(&draft.namespace, NAME).await?;
     let (spec, written) = block_in_place(|| merge(stored.as_ref(), draft));
+    let Some(spec) = spec else { return Ok(written) };
     if !learning.leadership.is_held() {
         return Err(Cause::NotLeading);
     }
@@ -158,13 +157,21 @@ async fn try_write(
     result.map(|_| written).map_err(|error| error.cause)
 }
 
-/// The stored table with the draft. One that is lost starts again, with a gap until now.
+/// The stored table with the draft; `None` if only counts would change, and these are not due. A
+/// table that is lost starts again, with a gap until now.
 fn merge(
     stored: Option<&ConnectionTable>,
     draft: &TableDraft,
-) -> (ConnectionTableSpec, WrittenTable) {
+) -> (Option<ConnectionTableSpec>, WrittenTable) {
     let (mut table, cause) = match stored.map(|stored| SavedTable::decode(&stored.spec)) {
-        Some(Ok(table)) => (table, None),
+        Some(Ok(table)) => {
+            let (known, increments) = (table.known_rows(), draft.increments.as_ref());
+            if increments.is_none_or(|rows| !draft.is_due && known.include_table(rows)) {
+                let has_increments = increments.is_none();
+                return (None, WrittenTable { known, is_full: false, has_increments });
+            }
+            (table, None)
+        }
         Some(Err(_)) => (SavedTable::new(now()), Some(GapCause::Damaged)),
         None => (SavedTable::new(now()), draft.if_absent.clone()),
     };
@@ -181,5 +188,6 @@ fn merge(
         table.append(increments, &draft.known);
     }
     let spec = table.encode();
-    (spec, WrittenTable { known: table.known_rows(), is_full: table.gaps() != gaps })
+    let (known, is_full) = (table.known_rows(), table.gaps() != gaps);
+    (Some(spec), WrittenTable { known, is_full, has_increments: true })
 }

@@ -15,16 +15,13 @@ use netenf_proto::netenf::v1::Provider;
 
 use super::Learning;
 use super::expiry::{Duty, Expiry};
-use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, Work, evaluate, key_of, lists};
+use super::flush_task::{ANSWER_DELAY, FinishedFlush, FlushTask, Work};
 use super::missing_agents::{MissingAgents, nodes_without_report};
-use super::overlap::Overlap;
 use super::restarts::Restarts;
 use super::silence::Silence;
 use super::sockets::Sockets;
 use crate::clock::now;
 use crate::pending_changes::Flush;
-use crate::resume::Resume;
-use crate::saved_counts::SavedCounts;
 use crate::source::History;
 use crate::violations::ViolationTracker;
 
@@ -49,15 +46,14 @@ pub(super) struct Term {
     over_limit: Option<(u64, Option<Timestamp>)>,
     /// The most edges so far. Their memory can be used again, even if the process has kept it.
     most_edges: usize,
-    pub(super) resume: Resume,
+    /// The leader before has written everything until then.
+    resumed_at: Option<Timestamp>,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
     /// The time of the last flush with new records.
     news_flushed: Instant,
     /// Whether the last flush left attempts that waited for their answers.
     has_waiting_attempts: bool,
-    /// `None` once a server repeats no more flows, and for other sources.
-    overlap: Option<Overlap>,
     /// Receipts of node agents' reports that arrived since the last flush.
     received: Vec<Receipt>,
     /// Receipts of flushed reports, each with the number of flushes that have to be written first.
@@ -73,29 +69,18 @@ pub(super) struct Term {
     sockets: Sockets,
     /// Number of unreadable lines that are counted.
     unreadable: u64,
-    /// When the counts that wait were last collected.
-    counts_collected: Instant,
-    /// Whether something was flushed since then.
-    has_new_counts: bool,
-    /// Counts to save, with the number of flushes that have to be written first: the objects must
-    /// hold everything else.
-    counts: Option<(u64, SavedCounts)>,
 }
 
 // === impl Term ===
 
 impl Term {
-    pub(super) fn new(learning: &Arc<Learning>, resume: Resume) -> Self {
+    pub(super) fn new(learning: &Arc<Learning>, resumed_at: Option<Timestamp>) -> Self {
         let mut term = Self {
             learning: Arc::clone(learning),
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),
             violations: ViolationTracker::default(),
             handshakes: Handshakes::default(),
-            overlap: resume
-                .span()
-                .filter(|_| learning.source.history() == History::Recent)
-                .map(Overlap::new),
-            resume,
+            resumed_at,
             has_news: false,
             news_flushed: Instant::now(),
             has_waiting_attempts: false,
@@ -112,9 +97,6 @@ impl Term {
             restarts: Restarts::default(),
             sockets: Sockets::default(),
             unreadable: 0,
-            counts_collected: Instant::now(),
-            has_new_counts: false,
-            counts: None,
             built: BuildCache::default(),
             unfinished: None,
             expiry: Expiry::default(),
@@ -136,32 +118,19 @@ impl Term {
         }
     }
 
-    /// Adds a part of a node's list of sockets. What is learned before a checkpoint counts as written,
-    /// so until then they wait. Each node sends something every few seconds.
+    /// Adds a part of a node's list of sockets.
     pub(super) fn receive_socket(&mut self, delivery: Delivery) {
         self.sockets.receive(delivery, &self.learning);
-        if self.resume.is_over() {
-            for flow in self.sockets.take_flows(&self.learning) {
-                self.has_news = true;
-                self.observe(&flow);
-            }
+        for flow in self.sockets.take_flows(&self.learning) {
+            self.has_news = true;
+            self.observe(&flow);
         }
     }
 
     pub(super) fn add_record(&mut self, record: Record) {
         self.has_news = true;
         match record {
-            Record::Flow(observation) => match &mut self.overlap {
-                None => self.add_flow(observation),
-                Some(overlap) => {
-                    let now = Instant::now();
-                    match overlap.hold(observation, now) {
-                        Some(known) => self.add_flow(known),
-                        None if overlap.is_over(now) => self.end_overlap(),
-                        None => {}
-                    }
-                }
-            },
+            Record::Flow(observation) => self.add_flow(observation),
             Record::Lost(lost) => {
                 self.learner.add_loss(&lost);
                 self.learning.status.add_loss(&lost);
@@ -175,9 +144,6 @@ impl Term {
     }
 
     fn add_flow(&mut self, observation: Observation) {
-        while let Some(checkpoint) = self.resume.next_passed(observation.time) {
-            tokio::task::block_in_place(|| self.pass_checkpoint(checkpoint));
-        }
         if let Some(silence) = observation.time.and_then(|time| self.silence.as_mut()?.end(time)) {
             self.learner.add_interruption(&silence);
         }
@@ -224,13 +190,6 @@ impl Term {
         }
     }
 
-    fn end_overlap(&mut self) {
-        if let Some(overlap) = self.overlap.take() {
-            self.has_news = true;
-            overlap.finish().into_iter().for_each(|flow| self.add_flow(flow));
-        }
-    }
-
     /// Counts the unreadable lines of the source as errors. `total` is their number so far.
     pub(super) fn count_unreadable(&mut self, total: u64) {
         for _ in self.unreadable..total {
@@ -240,46 +199,10 @@ impl Term {
         self.unreadable = total;
     }
 
-    /// Marks everything learned so far as written, for objects that count until `checkpoint` or
-    /// later.
-    fn pass_checkpoint(&mut self, checkpoint: Timestamp) {
-        (self.built, self.unfinished) = (BuildCache::default(), None);
-        let mut result = self.learner.result();
-        let proposals = mem::take(&mut result.proposals);
-        let violations = evaluate(&self.learning, &mut self.violations, result);
-        // An earlier leader has counted these, and published their Events.
-        self.learning.drops.add(&mem::take(&mut self.violations.new_drops));
-        let mut cache = self.learning.cache.lock();
-        for proposal in proposals {
-            let key = key_of(&proposal);
-            if self.resume.is_counted(&key, checkpoint) {
-                cache.pending.assume_written(key, &proposal);
-            }
-        }
-        let may_be_late = self.learning.source.history() == History::Recent;
-        for (key, mut violations) in violations {
-            if self.resume.is_evaluated(&key, checkpoint) {
-                // A server's flow before the checkpoint may not have reached the earlier leader.
-                let policy = cache.outline(&key).filter(|_| may_be_late);
-                violations.retain(|found| policy.is_some_and(|policy| !lists(policy, found)));
-            }
-            if !violations.is_empty() {
-                cache.pending.add_violations(key, violations);
-            }
-        }
-    }
-
     /// Starts to queue what changed since the last flush. `has_ended` is whether the source has no
     /// more records. Returns a task that may run while learning continues, and must be passed to
     /// [`Self::finish_flush`] before the next flush; `None` if nothing changed.
-    ///
-    /// Nothing is written while flows arrive that an earlier leader learned: no single time could
-    /// describe what the objects count. A flush without new records, or the end of the source, shows
-    /// that no more of them follow.
     pub(super) fn start_flush(&mut self, has_ended: bool, flush: Flush) -> Option<FlushTask> {
-        if has_ended || self.overlap.as_ref().is_some_and(|it| it.is_over(Instant::now())) {
-            self.end_overlap();
-        }
         self.unfinished = None;
         self.learner.keep_deleted_workloads();
         self.close_old_connections();
@@ -288,19 +211,9 @@ impl Term {
         self.add_restarts();
         self.fit_to_memory();
         let mut has_news = mem::take(&mut self.has_news);
-        if has_ended || (!has_news && self.overlap.is_none()) {
-            while let Some(checkpoint) = self.resume.next_remaining() {
-                self.pass_checkpoint(checkpoint);
-                has_news = true;
-            }
-        }
-        if self.is_catching_up() {
-            return None;
-        }
         if has_news {
             self.news_flushed = flush.time();
         }
-        self.has_new_counts |= has_news;
         // A node agent has waited for the answers before it reports.
         let expects_answers = !has_ended
             && self.learning.source.provider() != Provider::Node
@@ -313,18 +226,15 @@ impl Term {
         if has_ended {
             self.built.refresh_all();
         }
-        has_news |= duty != Duty::None
+        let mut cache = self.learning.cache.lock();
+        has_news |= cache.pending.release_counts(flush.time())
+            || duty != Duty::None
             || self.built.has_outdated()
-            || self.learning.cache.lock().pending.has_backlog();
-        let saves_counts = self.has_new_counts
-            && self.learning.count_store.is_some()
-            && self.counts_collected.elapsed() >= self.learning.status_interval;
-        if has_news || saves_counts {
-            if saves_counts {
-                (self.counts_collected, self.has_new_counts) = (Instant::now(), false);
-            }
+            || cache.pending.has_backlog();
+        drop(cache);
+        if has_news {
             let snapshot = self.snapshot(expects_answers.then_some(ANSWER_DELAY));
-            return Some(self.task(snapshot, flush, Work::Flush { saves_counts, has_ended }));
+            return Some(self.task(snapshot, flush, Work::Flush { has_ended }));
         }
         let receipts = mem::take(&mut self.received);
         self.record_flushed(receipts);
@@ -337,9 +247,6 @@ impl Term {
     }
 
     /// Starts to build more proposals of the last flush, if the writers have room for them.
-    ///
-    /// It takes no new snapshot. The objects would then count until many different times, and the
-    /// next leader can tell only a few of these apart.
     pub(super) fn continue_flush(&mut self, flush: Flush) -> Option<FlushTask> {
         let has_room = self.learning.cache.lock().pending.has_room_for_backlog();
         let snapshot = self.unfinished.take_if(|_| has_room)?;
@@ -383,44 +290,23 @@ impl Term {
         }
     }
 
-    /// Whether flows are arriving that an earlier leader learned.
-    fn is_catching_up(&self) -> bool {
-        !self.resume.is_over() && self.overlap.as_ref().is_none_or(Overlap::has_begun)
-    }
-
     /// Takes over what the next flush needs, and acknowledges the reports that are written.
     pub(super) fn finish_flush(&mut self, finished: FinishedFlush) {
         (self.violations, self.built) = (finished.violations, finished.built);
         (self.has_waiting_attempts, self.unfinished) =
             (finished.has_waiting_attempts, finished.unfinished);
-        if let Some(counts) = finished.counts {
-            let flushes = self.learning.cache.lock().pending.flushes();
-            self.counts = Some((flushes, counts));
-        }
         self.record_flushed(finished.receipts);
     }
 
-    /// The counts to save, once the objects hold everything else that was learned until then.
-    pub(super) fn take_counts_to_save(&mut self) -> Option<SavedCounts> {
-        let written = self.learning.cache.lock().pending.written_flushes();
-        self.counts.take_if(|(flushes, _)| *flushes <= written).map(|(_, counts)| counts)
-    }
-
-    /// Queues everything that is not written, including counts. Returns false if this is not possible
-    /// yet, since flows arrive that an earlier leader learned.
-    pub(super) fn finish(&mut self) -> bool {
-        if self.is_catching_up() {
-            return false;
-        }
+    /// Queues everything that is not written, including counts.
+    pub(super) fn finish(&mut self) {
         self.fit_to_memory();
         self.built.refresh_all();
-        let (snapshot, work) =
-            (self.snapshot(None), Work::Flush { saves_counts: false, has_ended: false });
+        let (snapshot, work) = (self.snapshot(None), Work::Flush { has_ended: false });
         let finished = self.task(snapshot, Flush::Final, work).run();
         self.finish_flush(finished);
         let keys = self.learning.cache.lock().pending.release_all();
         self.learning.enqueue(keys);
-        true
     }
 
     /// Takes a snapshot, for which learning pauses.
@@ -455,6 +341,7 @@ impl Term {
             receipts,
             flush,
             work,
+            resumed_at: self.resumed_at,
         }
     }
 
@@ -474,11 +361,6 @@ impl Term {
         self.flushed.extend(receipts.into_iter().map(|receipt| (flushes, receipt)));
         self.release_violations();
         self.acknowledge_written();
-    }
-
-    /// Whether a flushed report is not acknowledged yet.
-    pub(super) fn has_unacknowledged(&self) -> bool {
-        !self.flushed.is_empty()
     }
 
     /// Acknowledges reports whose changes are written, except for counts that wait.

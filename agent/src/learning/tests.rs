@@ -27,6 +27,7 @@ use crate::test_flow::opened_connection;
 
 mod answers;
 mod backlog;
+mod counts;
 mod deleted_workload;
 mod dns_cache;
 mod late_objects;
@@ -40,8 +41,6 @@ struct ApiServer {
     proposals: BTreeMap<ObjectKey, WorkloadNetworkPolicyProposal>,
     policies: BTreeMap<ObjectKey, WorkloadNetworkPolicy>,
     lease_annotation: Option<String>,
-    /// The saved counts, in parts.
-    saved_counts: Vec<Vec<u8>>,
     /// The latest resource version.
     version: u64,
     /// Number of writes so far.
@@ -76,7 +75,6 @@ impl Agent {
             source: Arc::new(Recording("/recording".into())),
             certificates: None,
             sockets: None,
-            count_store: None,
             table_writer: None,
             config: Config::default(),
             memory_limit: None,
@@ -113,9 +111,8 @@ impl Agent {
         let written_until = annotation.and_then(|text| parse_annotation(text, SOURCE));
         let written_until = written_until.unwrap_or(Timestamp(0));
         let since = written_until.minus(Start::MARGIN);
-        let restored = self.restore_counts(server)?;
-        let resume = self.learning.resume(Some(written_until), &restored);
-        let mut term = Term::new(&self.learning, resume);
+        self.learning.cache.lock().pending = PendingChanges::new(Some(written_until));
+        let mut term = Term::new(&self.learning, Some(written_until));
         for (position, flow) in flows.iter().enumerate() {
             if flushes.contains(&position) {
                 self.flush(&mut term, server, flush)?;
@@ -125,37 +122,13 @@ impl Agent {
             }
         }
         term.flush(true, flush);
-        self.write(server)?;
-        server.save_counts(&mut term);
-        Ok(())
-    }
-
-    /// Adds the saved counts to the objects, as `CountStore` does.
-    fn restore_counts(
-        &self,
-        server: &mut ApiServer,
-    ) -> Result<HashMap<ObjectKey, Timestamp>, Killed> {
-        let mut restored = HashMap::new();
-        let Some(counts) = SavedCounts::decode(&server.saved_counts) else { return Ok(restored) };
-        for object in &counts.objects {
-            let mut cache = self.learning.cache.lock();
-            if let Some(resource) = counts.restore(object, &cache) {
-                server.execute(&object.key(), Step::ReplaceStatus(resource))?;
-                server.update_cache(&object.key(), &mut cache);
-                restored.insert(object.key(), counts.until.unwrap());
-            }
-        }
-        Ok(restored)
+        self.write(server)
     }
 
     fn flush(&self, term: &mut Term, server: &mut ApiServer, flush: Flush) -> Result<(), Killed> {
         term.has_news = true;
         term.flush(false, flush);
-        if !term.resume.is_over() {
-            return Ok(());
-        }
         self.write(server)?;
-        server.save_counts(term);
         let written_until = self.learning.cache.lock().pending.written_until();
         server.lease_annotation = written_until.map(|until| format_annotation(SOURCE, until));
         Ok(())
@@ -164,7 +137,10 @@ impl Agent {
     /// Writes all pending changes, one key after the other, as the reconciler does.
     fn write(&self, server: &mut ApiServer) -> Result<(), Killed> {
         let mut cache = self.learning.cache.lock();
-        for key in cache.pending.release_all() {
+        drop(cache.pending.release_violations());
+        let keys: BTreeSet<_> =
+            cache.pending.take_keys_to_queue().into_iter().chain(cache.keys()).collect();
+        for key in keys {
             while let Some(Plan { steps, draft: Some(draft) }) = {
                 let proposal = cache.proposal(&key);
                 let policy = cache.policy(&key);
@@ -186,7 +162,6 @@ impl Agent {
                     cache.pending.finish_draft(&key, &draft, DraftOutcome::Written);
                     break;
                 }
-                cache.pending.mark_unanswered(&key, &draft);
             }
         }
         Ok(())
@@ -196,8 +171,8 @@ impl Agent {
 impl Term {
     /// Flushes without learning in between.
     fn flush(&mut self, has_ended: bool, flush: Flush) {
-        if let Some(mut task) = self.start_flush(has_ended, flush) {
-            task.work = super::flush_task::Work::Flush { saves_counts: true, has_ended };
+        self.has_news |= flush == Flush::Final;
+        if let Some(task) = self.start_flush(has_ended, flush) {
             self.finish_flush(task.run());
         }
     }
@@ -254,10 +229,9 @@ impl ApiServer {
         }
     }
 
-    fn save_counts(&mut self, term: &mut Term) {
-        if let Some(counts) = term.take_counts_to_save() {
-            self.saved_counts = counts.encode().0;
-        }
+    /// The rules and violations, and whether each has a connection.
+    fn facts(&self) -> Vec<(String, bool)> {
+        self.counts().into_iter().map(|(name, count)| (name, count > 0)).collect()
     }
 
     /// The counts of all rules and violations.
@@ -348,36 +322,20 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn a_kill_between_any_two_writes_changes_nothing(
+    fn a_kill_between_any_two_writes_loses_no_rule_and_no_violation(
         flows in flows(),
         flushes in prop::collection::vec(0_usize..40, 0..6),
         kills in prop::collection::vec(any::<Position>(), 1..4),
     ) {
         let flows = observations(&flows);
-        let expected = learn(&flows, &flushes, Flush::Final);
-        let found = learn_with_kills(&flows, &flushes, Flush::Final, &kills, expected.writes);
-        prop_assert_eq!(found.counts(), expected.counts());
+        let expected = learn(&flows, &flushes, periodic());
+        let found = learn_with_kills(&flows, &flushes, periodic(), &kills, expected.writes);
+        prop_assert_eq!(found.facts(), expected.facts());
     }
 
-    /// Counts that wait are saved with each flush here.
+    /// An unanswered write may be stored or not.
     #[test]
-    fn a_kill_loses_no_saved_counts(
-        flows in flows(),
-        flushes in prop::collection::vec(0_usize..40, 0..6),
-        kills in prop::collection::vec(any::<Position>(), 1..4),
-    ) {
-        let flows = observations(&flows);
-        let expected = learn(&flows, &flushes, Flush::Final).counts();
-        let writes = learn(&flows, &flushes, periodic()).writes;
-        let mut server = learn_with_kills(&flows, &flushes, periodic(), &kills, writes);
-        prop_assert!(server.counts().keys().eq(expected.keys()), "{:?} {expected:?}", server.counts());
-        prop_assert!(Agent::start(&server).restore_counts(&mut server).is_ok());
-        prop_assert_eq!(server.counts(), expected);
-    }
-
-    /// An unanswered write may be stored. It must not be repeated then.
-    #[test]
-    fn a_lost_answer_counts_nothing_twice(
+    fn a_lost_answer_loses_nothing(
         flows in flows(),
         flushes in prop::collection::vec(0_usize..40, 0..6),
         unanswered in prop::collection::vec(any::<Position>(), 1..6),
@@ -389,7 +347,22 @@ proptest! {
         server.unanswered =
             unanswered.iter().map(|write| u64::try_from(write.index(size)).unwrap()).collect();
         prop_assert!(Agent::start(&server).learn(&mut server, &flows, &flushes, Flush::Final).is_ok());
-        prop_assert_eq!(server.counts(), expected.counts());
+        prop_assert_eq!(server.facts(), expected.facts());
+        let counts = server.counts();
+        prop_assert!(expected.counts().iter().all(|(name, count)| counts[name] >= *count));
+    }
+
+    #[test]
+    fn a_new_leader_rewrites_nothing(
+        flows in flows(),
+        flushes in prop::collection::vec(0_usize..40, 0..6),
+    ) {
+        let flows = observations(&flows);
+        let mut server = learn(&flows, &flushes, periodic());
+        server.lease_annotation = flows.last().unwrap().time.map(|until| format_annotation(SOURCE, until));
+        let before = server.writes;
+        prop_assert!(Agent::start(&server).learn(&mut server, &flows, &flushes, periodic()).is_ok());
+        prop_assert_eq!(server.writes, before);
     }
 }
 
@@ -421,7 +394,7 @@ fn repeated_flows_cause_no_writes() {
 fn a_report_is_acknowledged_after_it_is_written() {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     let (sender, acknowledged) = watch::channel(0);
     let receipt = |sequence| Delivery::Receipt(Receipt::new(sequence, sender.clone()));
     term.receive(Record::Flow(opened_connection("api", "db", 1, 1000)).into());
@@ -450,7 +423,7 @@ fn a_report_is_acknowledged_after_it_is_written() {
 async fn at_the_end_one_waiting_object_does_not_delay_acknowledgements() {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     let (sender, mut acknowledged) = watch::channel(0);
     let receipt = |sequence| Delivery::Receipt(Receipt::new(sequence, sender.clone()));
     for (sequence, destination) in [(1, "db"), (2, "cache")] {
@@ -463,7 +436,7 @@ async fn at_the_end_one_waiting_object_does_not_delay_acknowledgements() {
     }
     // No worker takes this key, so the queue is never idle.
     agent.learning.enqueue([ObjectKey::new("shop", "waits")]);
-    let learning = agent.learning.acknowledge_rest(&mut term);
+    let learning = agent.learning.wait_for_facts(&mut term);
     let writing = async {
         acknowledged.wait_for(|sequence| *sequence == 1).await.unwrap();
         assert!(agent.write(&mut server).is_ok());
@@ -476,7 +449,7 @@ async fn at_the_end_one_waiting_object_does_not_delay_acknowledgements() {
 #[test]
 fn unreadable_lines_count_as_errors() {
     let agent = Agent::start(&ApiServer::new());
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     term.count_unreadable(2);
     term.count_unreadable(3);
     term.flush(true, Flush::Final);
@@ -489,7 +462,7 @@ fn unreadable_lines_count_as_errors() {
 fn flows_that_arrive_during_a_flush_are_written_with_the_next_one() {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     let connect = |term: &mut Term, second| {
         term.add_record(Record::Flow(opened_connection("api", "db", 1, second)));
     };
@@ -505,28 +478,13 @@ fn flows_that_arrive_during_a_flush_are_written_with_the_next_one() {
     assert_eq!(server.counts()["deployment-db-ingress api:1"], 3);
 }
 
-/// The next leader sees a known rule for the first time, and only its count changes.
-#[test]
-fn the_first_counts_of_a_new_leader_are_saved_too() {
-    let connect = |second| opened_connection("api", "db", 1, second);
-    let mut server = ApiServer::new();
-    let learn = |server: &mut ApiServer, flows: &[Observation]| {
-        let flushes: Vec<usize> = (1..flows.len()).collect();
-        assert!(Agent::start(server).learn(server, flows, &flushes, periodic()).is_ok());
-    };
-    learn(&mut server, &[connect(1000), connect(1001)]);
-    learn(&mut server, &[connect(1000), connect(1001), connect(1100)]);
-    learn(&mut server, &[connect(1200), connect(1201)]);
-    assert!(Agent::start(&server).restore_counts(&mut server).is_ok());
-    assert_eq!(server.counts()["deployment-db-ingress api:1"], 5);
-}
-
 /// All flows of one of Goldmane's windows have the same time.
 #[test]
 fn flows_that_did_not_reach_the_leader_before_make_rules_and_violations() {
     let window = [("web", "cache"), ("web", "api"), ("db", "cache")];
     let window = window.map(|(from, to)| opened_connection(from, to, 1, 1000));
     let mut server = learn(&window[..1], &[], Flush::Final);
+    server.lease_annotation = window[0].time.map(|until| format_annotation(SOURCE, until));
     let mut agent = Agent::start(&server);
     Arc::get_mut(&mut agent.learning).unwrap().source = Arc::new(Client {
         server: Server::Goldmane,
@@ -535,10 +493,8 @@ fn flows_that_did_not_reach_the_leader_before_make_rules_and_violations() {
         certificates: None,
     });
     assert!(agent.learn(&mut server, &window, &[], Flush::Final).is_ok());
-    let mut expected = learn(&window, &[], Flush::Final).counts();
-    // This proposal counts until the window already.
-    expected.insert("deployment-cache-ingress db:1".to_owned(), 0);
-    assert_eq!(server.counts(), expected);
+    assert_eq!(server.facts(), learn(&window, &[], Flush::Final).facts());
+    assert_eq!(server.counts()["deployment-web-egress denies cache:1"], 1);
 }
 
 #[rstest::rstest]
@@ -550,7 +506,7 @@ fn the_rules_of_a_deleted_object_return_only_with_new_connections(
 ) {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    let mut term = Term::new(&agent.learning, None);
     let mut connect = |server: &mut ApiServer, port, second| {
         term.add_record(Record::Flow(opened_connection(client, "cache", port, second)));
         assert!(agent.flush(&mut term, server, periodic()).is_ok());
@@ -601,7 +557,7 @@ fn a_violation_is_not_counted_as_uncovered_too(
 ) {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     for (mut flow, count) in observations(&[("web", "outside", 443); 3]).into_iter().zip(1..) {
         let world = netenf_learn::ReportedIdentity {
             entities: netenf_learn::Entities::WORLD,

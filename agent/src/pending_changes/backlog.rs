@@ -26,7 +26,7 @@ impl PendingChanges {
         let (mut chosen, mut others) = (HashSet::new(), Vec::new());
         for (key, change) in self.changes.iter().filter(|(_, change)| change.needs_proposal(flush))
         {
-            // Violations are written together with the counts of the same time.
+            // Violations are written together with the items of the same connections.
             let has_write = change.learned.is_some() || !change.violations.is_empty();
             if flush == Flush::Final || has_write || change.is_awaited || is_urgent(key) {
                 chosen.extend(change.subject.clone());
@@ -47,6 +47,7 @@ impl PendingChanges {
     pub(crate) fn mark_without_proposal(&mut self, key: &ObjectKey) {
         if let Some(change) = self.changes.get_mut(key) {
             (change.is_outdated, change.lacks_proposal) = (false, true);
+            change.clear_time_if_counted();
             change.clear_progress_if_written();
         }
     }
@@ -61,7 +62,7 @@ impl PendingChanges {
         self.has_backlog && self.waiting_proposals() <= MAX_WAITING / 4
     }
 
-    fn waiting_proposals(&self) -> usize {
+    pub(super) fn waiting_proposals(&self) -> usize {
         self.changes
             .values()
             .filter(|change| change.learned.is_some() && !change.is_refused)

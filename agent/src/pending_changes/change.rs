@@ -49,6 +49,12 @@ pub(super) struct PendingChange {
     pub(super) learned: Option<Arc<LearnedProposal>>,
     /// Since when changed counts wait.
     pub(super) counts_since: Option<Instant>,
+    /// Whether the budget has released them.
+    pub(super) are_counts_due: bool,
+    /// The repeats of acknowledged violations, which wait like counts.
+    pub(super) repeats: Vec<Violation>,
+    /// The keys in `waiting` of the learned rules that a person has pruned.
+    pub(super) pruned_rules: Box<[u32]>,
     /// The progress before the oldest rule or violation that waits; `None` if only counts wait.
     pub(super) written_before: Option<Progress>,
     /// Violations that are in no draft yet.
@@ -62,22 +68,10 @@ pub(super) struct PendingChange {
     /// Whether no object is stored. The next counted connection creates one.
     pub(super) is_absent: bool,
     pub(super) is_given_up: bool,
-    /// Until when the stored object counts.
-    pub(super) stored_until: StoredUntil,
     /// Resource version of the object that the agent last wrote.
     pub(super) written_version: Option<String>,
     /// Whether the API server refused the latest draft.
     pub(super) is_refused: bool,
-    pub(super) unanswered: Option<UnansweredWrite>,
-}
-
-/// The time until which a stored object counts, as far as it is known.
-#[derive(Debug, Clone, Copy, Default)]
-pub(super) enum StoredUntil {
-    #[default]
-    Unknown,
-    /// `None` if there is no object, or if it has no such time.
-    Known(Option<Timestamp>),
 }
 
 /// The progress of learning: the time until which flows were learned, and the number of flushes.
@@ -85,13 +79,6 @@ pub(super) enum StoredUntil {
 pub(super) struct Progress {
     pub(super) until: Option<Timestamp>,
     pub(super) flushes: u64,
-}
-
-/// A draft whose write got no answer, so that it may be written or not.
-#[derive(Debug)]
-pub(super) struct UnansweredWrite {
-    pub(super) learned: Option<Arc<LearnedProposal>>,
-    pub(super) until: Option<Timestamp>,
 }
 
 // === impl PendingChange ===
@@ -109,25 +96,50 @@ impl PendingChange {
             || (must_compare && self.learned.is_none() && !self.lacks_proposal)
     }
 
-    /// Whether counts have waited long enough to be written.
+    /// Whether the counts of its proposal are written with this flush.
     pub(super) fn has_due_counts(&self, flush: Flush) -> bool {
-        !self.lacks_proposal && self.counts_since.is_some_and(|since| flush.includes_counts(since))
+        self.has_counts() && (self.are_counts_due || flush == Flush::Final)
     }
 
-    /// Adds the new connections of known rules.
-    pub(super) fn add_counts(&mut self, new: &Proposal, now: Instant) {
+    /// Whether the budget may choose it.
+    pub(super) fn can_write_counts(&self) -> bool {
+        (self.has_counts() || !self.repeats.is_empty())
+            && !(self.is_given_up || self.is_refused || self.are_counts_due)
+    }
+
+    fn has_counts(&self) -> bool {
+        self.flushed.is_some() && !self.lacks_proposal
+    }
+
+    /// Clears `counts_since` if no count waits.
+    pub(super) fn clear_time_if_counted(&mut self) {
+        if !self.has_counts() && self.repeats.is_empty() {
+            (self.counts_since, self.are_counts_due) = (None, false);
+        }
+    }
+
+    /// Keeps violations that only raise counts.
+    pub(super) fn add_repeats(&mut self, mut violations: Vec<Violation>) {
+        if !violations.is_empty() {
+            self.counts_since.get_or_insert_with(Instant::now);
+            self.repeats.append(&mut violations);
+            merge_with_limit(&mut self.repeats);
+        }
+    }
+
+    /// Adds the new connections of known rules. Returns whether one of these was pruned.
+    pub(super) fn add_counts(&mut self, new: &Proposal, now: Instant) -> bool {
         self.counts_since.get_or_insert(now);
+        let added = WaitingCounts::new(new, &ConnectionCounts::default());
         // After a write that lacked the latest counts, only a whole proposal shows what waits.
         if self.waiting.is_some() || self.flushed.is_none() {
-            let added = WaitingCounts::new(new, &ConnectionCounts::default());
             self.waiting = Some(self.waiting.take().unwrap_or_default().plus(&added));
         }
         let (total, counts) =
             self.flushed.get_or_insert_with(|| (self.written_total, self.written_counts.clone()));
         *total = total.wrapping_add(1);
         counts.add_to_known(&new.counts());
-        // A proposal that waits must have all counts until the time that it is written with.
-        self.is_outdated |= self.learned.is_some();
+        added.0.iter().any(|(key, _)| self.pruned_rules.contains(key))
     }
 
     /// Whether something has yet to be written.
@@ -170,7 +182,8 @@ impl PendingChange {
         if !matches!(outcome, DraftOutcome::Skipped { keep_counts: true, .. }) {
             (self.written_total, self.written_counts) = (learned.total, learned.counts.clone());
             self.flushed.take_if(|(total, _)| *total == learned.total);
-            (self.counts_since, self.waiting) = (None, None);
+            (self.waiting, self.are_counts_due) = (None, false);
+            self.counts_since = Some(Instant::now());
         }
         // A proposal that was learned in the meantime stays.
         self.learned.take_if(|latest| Arc::ptr_eq(latest, learned));

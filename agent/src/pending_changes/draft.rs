@@ -29,10 +29,12 @@ pub(crate) struct Draft {
     /// The whole proposal, and the same proposal with only the counts that are not written yet.
     pub(crate) learned: Option<(Arc<LearnedProposal>, Proposal)>,
     pub(crate) violations: Vec<Violation>,
-    /// With the draft, the stored object holds everything observed until then.
+    /// Earlier repeats of acknowledged violations.
+    pub(crate) repeats: Vec<Violation>,
+    /// Whether it is written even if only counts and times have changed.
+    pub(crate) is_due: bool,
+    /// The time of the latest observation.
     pub(crate) until: Option<Timestamp>,
-    /// The same time of the stored object before the write.
-    pub(super) stored_until: Option<Timestamp>,
 }
 
 /// How a draft ended.
@@ -52,12 +54,6 @@ pub(crate) enum DraftOutcome {
 
 impl Draft {
     pub(crate) fn is_empty(&self) -> bool {
-        self.learned.is_none() && self.violations.is_empty()
-    }
-
-    /// Whether it has to be written even if it contains no new rule.
-    pub(crate) fn is_due(&self) -> bool {
-        !self.violations.is_empty()
-            || self.learned.as_ref().is_some_and(|(learned, _)| learned.is_due)
+        self.learned.is_none() && self.violations.is_empty() && !self.is_due
     }
 }

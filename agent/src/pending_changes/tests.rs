@@ -6,6 +6,9 @@ use super::backlog::MAX_WAITING;
 use super::*;
 use crate::test_flow::opened_connection;
 
+/// In minutes.
+const DAY: u64 = 24 * 60;
+
 /// A learner, and the pending changes that get its proposals.
 struct Fixture {
     learner: Learner<NoObjects>,
@@ -34,25 +37,26 @@ impl Fixture {
     /// Flushes the egress of web, `minutes` after the start. Returns whether there is something to
     /// write.
     fn flush(&mut self, minutes: u64) -> bool {
-        let (has_changes, until) = self.start_flush(minutes);
-        self.pending.finish_flush(until);
+        let (has_changes, window) = self.start_flush(minutes);
+        self.pending.finish_flush(window);
         has_changes
     }
 
-    /// The same without finishing the flush. Also returns its time.
-    fn start_flush(&mut self, minutes: u64) -> (bool, Option<Timestamp>) {
+    /// The same without finishing the flush. Also returns its window.
+    fn start_flush(&mut self, minutes: u64) -> (bool, Option<(Timestamp, Timestamp)>) {
         let result = self.learner.result();
         let until = result.window.map(|(_, last)| last);
         let flush = Flush::Periodic(self.start + Duration::from_mins(minutes));
+        self.pending.release_counts(flush.time());
         let mut proposals = result.proposals.into_iter();
         let proposal = proposals.find(|proposal| &*proposal.subject.name == "web").unwrap();
         let limits = Limits::default();
-        (self.pending.add_proposal(web_egress(), proposal, (limits, until), flush), until)
+        (self.pending.add_proposal(web_egress(), proposal, (limits, until), flush), result.window)
     }
 
     /// The draft, and how many connections it adds.
     fn draft(&mut self) -> Option<(Draft, u64)> {
-        let draft = self.pending.draft(&web_egress(), None);
+        let draft = self.pending.draft(&web_egress());
         let count = draft.learned.as_ref()?.1.connection_count();
         Some((draft, count))
     }
@@ -71,19 +75,19 @@ impl Fixture {
 }
 
 #[test]
-fn writes_a_new_rule_at_once_and_counts_after_ten_minutes() {
+fn writes_a_new_rule_at_once_and_counts_after_a_day() {
     let mut fixture = Fixture::new();
     fixture.connect_to("db");
     assert!(fixture.flush(0));
     assert_eq!(fixture.write(), Some(1));
     fixture.connect_to("db");
     fixture.connect_to("db");
-    assert!(!fixture.flush(1) && !fixture.flush(10));
-    assert!(fixture.flush(11), "ten minutes after they changed");
-    assert!(fixture.draft().unwrap().0.is_due());
+    assert!(!fixture.flush(1) && !fixture.flush(DAY));
+    assert!(fixture.flush(DAY + 1), "a day after they changed");
+    assert!(fixture.draft().unwrap().0.is_due);
     assert_eq!(fixture.write(), Some(2));
     fixture.connect_to("cache");
-    assert!(fixture.flush(11));
+    assert!(fixture.flush(DAY + 1));
     assert_eq!(fixture.write(), Some(1));
 }
 
@@ -229,7 +233,8 @@ fn what_is_given_up_is_not_built_for_its_counts_and_holds_nothing_back() {
     fixture.draft();
     fixture.pending.give_up(&web_egress());
 
-    let later = Flush::Periodic(fixture.start + COUNTS_INTERVAL);
+    let later = Flush::Periodic(fixture.start + STATUS_INTERVAL);
+    assert!(!fixture.pending.release_counts(later.time()));
     assert_eq!(fixture.pending.choose_proposals(later, |_| false).len(), 0);
 
     // A change of the cluster's objects lets the proposal be compared again.
@@ -240,18 +245,43 @@ fn what_is_given_up_is_not_built_for_its_counts_and_holds_nothing_back() {
 }
 
 #[test]
-fn counts_that_are_due_do_not_delay_the_saving_of_others() {
+fn counts_that_are_due_hold_nothing_back() {
     let mut fixture = Fixture::new();
     fixture.connect_to("db");
     fixture.flush(0);
     fixture.write();
     fixture.connect_to("db");
     fixture.flush(1);
-    assert!(fixture.flush(11));
-    let now = fixture.start + Duration::from_mins(11);
-    assert_eq!((fixture.flushes(), fixture.pending.has_counts_due_at(now)), ((3, 3), true));
-    fixture.write();
-    assert!(!fixture.pending.has_counts_due_at(now));
+    assert!(fixture.flush(DAY + 1));
+    assert_eq!(fixture.flushes(), (3, 3));
+}
+
+#[test]
+fn the_counts_of_a_table_are_due_after_an_hour_and_hold_nothing_back() {
+    let mut fixture = Fixture::new();
+    fixture.connect_to("db");
+    let (edges, start) = (fixture.learner.result().edges, fixture.start);
+    let add = |pending: &mut PendingChanges| {
+        let new = NewTraffic { passed: edges.clone(), denied: Vec::new() };
+        pending.add_traffic("shop", new, (Timestamp::from_seconds(1000), start));
+    };
+    let pending = &mut fixture.pending;
+    add(pending);
+    let draft = pending.tables.draft("shop".to_owned());
+    let known = draft.increments.as_ref().unwrap().known_rows();
+    pending.tables.finish(
+        draft,
+        WrittenTable { known, is_full: false, has_increments: true },
+        start,
+    );
+
+    add(pending);
+    assert_eq!((pending.tables.count_waiting(), pending.tables.waiting_rows("shop").len()), (0, 1));
+    pending.release_counts(start + TABLE_INTERVAL / 2);
+    assert_eq!(pending.tables.due(Some(start)), [""; 0]);
+    pending.release_counts(start + TABLE_INTERVAL);
+    assert_eq!(pending.tables.due(Some(start)), ["shop"]);
+    assert!(pending.tables.draft("shop".to_owned()).is_due);
 }
 
 fn violation(id: u64, count: i64) -> Violation {
@@ -268,14 +298,14 @@ fn keeps_violations_until_they_are_written_and_counts_those_over_the_limit() {
     let mut pending = PendingChanges::default();
     let key = web_egress();
     pending.add_violations(key.clone(), vec![violation(1, 2)]);
-    assert!(pending.draft(&key, None).is_empty());
+    assert!(pending.draft(&key).is_empty());
     assert_eq!(pending.release_violations(), std::slice::from_ref(&key));
-    assert_eq!(pending.draft(&key, None).violations, [violation(1, 2)]);
+    assert_eq!(pending.draft(&key).violations, [violation(1, 2)]);
     pending.add_violations(key.clone(), vec![violation(1, 3), violation(2, 1)]);
-    let violations = pending.draft(&key, None).violations;
+    let violations = pending.draft(&key).violations;
     assert_eq!(violations, [violation(1, 2)], "new violations are not released yet");
     assert_eq!(pending.release_violations(), std::slice::from_ref(&key));
-    let draft = pending.draft(&key, None);
+    let draft = pending.draft(&key);
     assert_eq!(draft.violations, [violation(1, 5), violation(2, 1)]);
     assert_eq!(pending.finish_draft(&key, &draft, DraftOutcome::Written), draft.violations);
     assert!(pending.release_violations().is_empty());

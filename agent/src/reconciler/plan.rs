@@ -1,11 +1,12 @@
 //! Plans the next steps for a key from the cached objects.
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 use std::sync::Arc;
 
 use kube::ResourceExt;
 use netenf_analysis::root_policy::{Reach, has_root_namespace};
-use netenf_api::metadata::DECISIONS_ANNOTATION;
+use netenf_api::metadata::{DECISIONS_ANNOTATION, PROMOTE_LABEL};
 use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_learn::{self as learn, Limits};
 use netenf_objects::Enforcer;
@@ -14,6 +15,7 @@ use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicyKind};
+use netenf_proposals::waiting_counts::WaitingCounts;
 use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
 
 use super::Reconciler;
@@ -22,7 +24,6 @@ use crate::clock::now_in_seconds;
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::{Draft, DraftOutcome};
-use crate::resume::end_of_microsecond;
 
 /// What to do next about a key.
 #[derive(Debug, Default)]
@@ -188,6 +189,7 @@ impl Reconciler {
         // A promotion copies the proposal's status, so what was learned is written first. The label
         // itself makes that write fail if it is set between the writes of spec and status.
         if let Some(proposal) = proposal {
+            let proposal = &with_waiting_counts(cache, key, proposal);
             let state = reconcile::ProposalState { proposal, policy, refusal, now: &now };
             let steps = reconcile::reconcile_proposal(&state);
             if !steps.is_empty() && !cache.pending.awaits_flush(key) {
@@ -323,17 +325,20 @@ pub(crate) fn plan_learned(
     cache: &mut ObjectCache,
     Stored { key, proposal, policy }: Stored<'_>,
 ) -> Option<Plan> {
-    let stored_until = learned_until(policy, proposal);
-    cache.pending.resolve_unanswered(key, stored_until);
-    let draft = cache.pending.draft(key, stored_until);
+    let draft = cache.pending.draft(key);
     if draft.is_empty() {
         return None;
     }
     let learned = draft.learned.as_ref();
+    if let Some((_, unwritten)) = learned {
+        let stored = proposal.and_then(|proposal| proposal.status.as_ref());
+        let pruned = stored.map(|status| WaitingCounts::keys_of_pruned(unwritten, &status.rules));
+        cache.pending.set_pruned_rules(key, pruned.unwrap_or_default());
+    }
     let (change, steps) = reconcile::reconcile_learned(&reconcile::LearnedInput {
         proposal,
         policy,
-        violations: draft.violations.clone(),
+        violations: [&draft.repeats[..], &draft.violations].concat(),
         successes: &cache.successes,
         learning: Learning {
             learned: learned.map(|(_, unwritten)| unwritten),
@@ -341,7 +346,7 @@ pub(crate) fn plan_learned(
             last_observation: draft.until,
         },
     });
-    if !steps.is_empty() && (change == LearnedChange::Rules || draft.is_due()) {
+    if !steps.is_empty() && (change == LearnedChange::Rules || draft.is_due) {
         return Some(Plan { steps, draft: Some(draft) });
     }
     let outcome = DraftOutcome::Skipped {
@@ -358,14 +363,18 @@ fn with_decisions<K: ResourceExt + Clone + Into<Resource>>(object: Option<&K>) -
     object.cloned().map(Into::into)
 }
 
-/// The time until which the policy counts, or the proposal if there is no policy.
-fn learned_until(
-    policy: Option<&WorkloadNetworkPolicy>,
-    proposal: Option<&WorkloadNetworkPolicyProposal>,
-) -> Option<learn::Timestamp> {
-    let until = match policy {
-        Some(policy) => &policy.status.as_ref()?.learned_until,
-        None => &proposal?.status.as_ref()?.learned_until,
-    };
-    end_of_microsecond(until.as_ref()?)
+/// The proposal with the counts of its rules that wait, if it is promoted: they end there.
+fn with_waiting_counts<'a>(
+    cache: &ObjectCache,
+    key: &ObjectKey,
+    proposal: &'a WorkloadNetworkPolicyProposal,
+) -> Cow<'a, WorkloadNetworkPolicyProposal> {
+    let mut proposal = Cow::Borrowed(proposal);
+    if proposal.labels().contains_key(PROMOTE_LABEL)
+        && let Some(counts) = cache.pending.waiting_counts(key)
+        && let Some(status) = &mut proposal.to_mut().status
+    {
+        counts.add_to(&mut status.rules, &mut []);
+    }
+    proposal
 }

@@ -83,3 +83,27 @@ fn a_second_report_of_a_connection_adds_no_violation() {
     let (violations, funnel) = fixture.observe(&observations, &policies);
     assert_eq!((violations, funnel.received, funnel.violations), (vec![], 2, 2));
 }
+
+#[test]
+fn a_verdict_is_kept_until_a_policy_or_an_object_of_its_namespace_changes() {
+    let mut fixture = Fixture::new();
+    let mut second = 1000;
+    let mut connect = |fixture: &mut Fixture, allowed| {
+        second += 1;
+        fixture.observe(&[opened_connection("web", "db", 1, second)], &[policy(allowed)]).0
+    };
+    let is_kept_after = |fixture: &mut Fixture, reach| {
+        let mut changed = ChangedObjects::default();
+        changed.add(reach);
+        fixture.tracker.verdicts.forget(changed);
+        fixture.tracker.verdicts.is_allowed(&fixture.learner.result().edges[0])
+    };
+    assert_eq!(connect(&mut fixture, "db"), []);
+    assert!(is_kept_after(&mut fixture, Reach::Namespace("other".to_owned())));
+    for reach in [Reach::Namespace("shop".to_owned()), Reach::Cluster] {
+        assert!(!is_kept_after(&mut fixture, reach));
+        assert_eq!(connect(&mut fixture, "db"), []);
+        assert!(is_kept_after(&mut fixture, Reach::Nothing));
+    }
+    assert_eq!([(); 2].map(|()| connect(&mut fixture, "cache")), [[(1, 1)]; 2]);
+}

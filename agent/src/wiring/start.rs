@@ -37,9 +37,8 @@ use crate::object_key::ObjectKey;
 use crate::readiness::Readiness;
 use crate::reconciler::Reconciler;
 use crate::resume::format_annotation;
-use crate::saved_counts::CountStore;
 use crate::scheduling_gates::SchedulingGates;
-use crate::source::{History, Source};
+use crate::source::Source;
 use crate::source_report::SourceReporter;
 use crate::status::SharedStatus;
 use crate::unreadable_objects::UnreadableObjects;
@@ -127,12 +126,7 @@ pub(super) fn start(
     };
     let (stop, stopped) = watch::channel(false);
     let (queue, namespace) = (Arc::clone(&shared.queue), agent_namespace(arguments, &client));
-    let count_store =
-        shared.count_store(client.clone(), writer.clone(), leadership.clone(), namespace.clone());
-    // Without an election, each start learns a recording as a whole.
-    let is_continued = |history| arguments.leader_elect || history != History::Complete;
     let learning = source.map(|source| Learning {
-        count_store: is_continued(source.history()).then_some(count_store),
         table_writer: Some(writer.clone()),
         certificates: source.certificates().map(|origin| origin.open(&client)),
         source,
@@ -220,16 +214,6 @@ impl Shared {
         }
     }
 
-    fn count_store(
-        &self,
-        client: Client,
-        writer: Writer,
-        leadership: Leadership,
-        namespace: String,
-    ) -> CountStore {
-        CountStore { client, writer, leadership, cache: self.cache.clone(), namespace }
-    }
-
     fn reconciler(
         &self,
         writer: Writer,
@@ -303,7 +287,7 @@ fn own_namespace(arguments: &ControllerArguments, client: &Client) -> Option<Str
     arguments.namespace.clone().or_else(default)
 }
 
-/// The namespace of the agent's Lease and `ConfigMaps`.
+/// The namespace of the agent's Lease and `FlowSource`.
 fn agent_namespace(arguments: &ControllerArguments, client: &Client) -> String {
     let namespace = arguments.namespace.clone();
     namespace.unwrap_or_else(|| client.default_namespace().to_owned())

@@ -121,7 +121,7 @@ metadata: {name: netenf-agent}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: netenf-agent}
 subjects: [{kind: ServiceAccount, name: netenf-agent, namespace: netenf}]
 ---
-# Elects a leader among several replicas, and saves counts that wait to be written.
+# Elects a leader among several replicas.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: {name: netenf-agent, namespace: netenf}
@@ -132,13 +132,6 @@ rules:
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   resourceNames: [netenf-controller]
-  verbs: [get, update]
-- apiGroups: ['']
-  resources: [configmaps]
-  verbs: [create]
-- apiGroups: ['']
-  resources: [configmaps]
-  resourceNames: [netenf-waiting-counts-0, netenf-waiting-counts-1, netenf-waiting-counts-2, netenf-waiting-counts-3]
   verbs: [get, update]
 # Reports the state of the connection to the provider.
 - apiGroups: [networkenforcer.kubewarden.io]

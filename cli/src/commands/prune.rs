@@ -57,7 +57,9 @@ pub(crate) struct Args {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &args.namespaces.with_store(global)?;
     require_agent(global, args.revert_after)?;
-    let session = Session::open_for_change(global, "prune", args.dry_run.mode)?;
+    let mut session = Session::open_for_change(global, "prune", args.dry_run.mode)?;
+    let effect = "the first day after a use does not count as unused";
+    session.ask_for_counts(global, std::time::Duration::from_secs(30), effect);
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
     let traffic = session.expected_traffic(&args.state, global)?;

@@ -147,11 +147,14 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         };
         return args.follow(global, &scope, is_selected, is_watched);
     }
-    let session = match source {
+    let mut session = match source {
         Some(_) => Session::open_if_installed(global, &mut Vec::new())?.unwrap_or_default(),
         None if global.cluster.is_none() && global.folder().is_none() => Session::default(),
         None => Session::open(global)?,
     };
+    if args.acknowledged && source.is_none() {
+        session.add_recent_use(global);
+    }
     let search = args.selection.search([&*session.listing().objects], &scope)?;
     let Found { mut entries, mut denials, without_policy, connections, mut period } =
         args.entries(global, &session, &search.objects)?;

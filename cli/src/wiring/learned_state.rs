@@ -192,6 +192,7 @@ impl LearnedState {
             edges,
             denied: SavedEdge::all_observed(self.attempts.iter()),
             table_gaps: BTreeMap::new(),
+            counted_since: None,
             index,
             timeline,
             is_complete: self.dropped.edges == 0,

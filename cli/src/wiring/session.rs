@@ -50,6 +50,8 @@ pub(crate) struct Session {
     namespace: Option<String>,
     needs_all_tables: bool,
     tables: OnceCell<Result<Tables, ClientError>>,
+    /// What the agent has not stored, if it was asked.
+    counts: netenf_proto::netenf::v1::ListCountsResponse,
     edges: OnceCell<Vec<ObservedEdge>>,
     enforcement: OnceCell<netenf_objects::Index>,
     remembered: OnceCell<netenf_objects::Index>,

@@ -20,6 +20,7 @@ use crate::unchecked::UncheckedConnection;
 
 pub(crate) mod evidence;
 mod gap;
+mod last_use;
 mod release;
 mod saved_edge;
 mod table;
@@ -27,12 +28,10 @@ mod table;
 pub use netenf_proposals::lifecycle::peer::subject;
 
 pub use gap::{GapCause, TableGap};
+pub use last_use::{LastUses, ObjectUses};
 pub use release::{Overlay, Release};
 pub use saved_edge::{SavedEdge, SavedEndpoint, read_edges};
-pub use table::{DecodeError, KnownRows, SavedTable, namespaces_of};
-
-/// The seconds by which a violation may be later than a table that the agent still writes.
-const MAX_TABLE_LAG: i64 = 3_600;
+pub use table::{DecodeError, KnownRows, MAX_LAG, SavedTable, namespaces_of};
 
 /// The table of each namespace that was asked for, or why there is none.
 pub type Tables = BTreeMap<String, Result<SavedTable, GapCause>>;
@@ -50,6 +49,9 @@ pub struct RecordedTraffic {
     pub index: Index,
     /// When flows were recorded.
     pub timeline: Timeline,
+    /// The second from which the times of a cluster's connections are exact. Earlier ones may be up
+    /// to [`MAX_LAG`] behind, and so may all if the agent was not asked.
+    pub counted_since: Option<i64>,
     /// When a folder recorded the calls of each namespace.
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
@@ -100,6 +102,7 @@ impl RecordedTraffic {
             table_gaps: table_gaps(objects, tables),
             index,
             timeline,
+            counted_since: None,
             is_complete: true,
             active: BTreeMap::new(),
             declared: Vec::new(),
@@ -273,7 +276,7 @@ fn table_gaps(objects: &[Stored], tables: &Tables) -> BTreeMap<String, Vec<Table
             (Err(cause), _) => vec![TableGap::new(cause.clone(), None)],
             (Ok(table), last_violation) => {
                 let (mut gaps, since) = (table.gaps().to_vec(), Some(table.period().1));
-                let limit = since.and_then(api_time).map(|end| end.0.as_second() + MAX_TABLE_LAG);
+                let limit = since.and_then(api_time).map(|end| end.0.as_second() + MAX_LAG);
                 if last_violation.is_some_and(|last| *last > limit) {
                     gaps.push(TableGap { since, ..TableGap::new(GapCause::Missing, None) });
                 }

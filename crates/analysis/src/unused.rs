@@ -20,8 +20,9 @@ use crate::endpoint::EndpointPattern;
 use crate::evaluator::monitor::DeniedTraffic;
 use crate::fit::{lacks_namespace, workload_of};
 use crate::preflight::{DeclaredConnection, RecordedTime};
-use crate::recorded_traffic::Timeline;
-use crate::recorded_traffic::subject;
+use crate::recorded_traffic::{
+    GapCause, LastUses, MAX_LAG, RecordedTraffic, TableGap, Timeline, subject,
+};
 
 mod activity;
 
@@ -42,6 +43,10 @@ pub struct Usage<'a> {
     pub edges: &'a [ObservedEdge],
     /// When they were recorded.
     pub timeline: &'a Timeline,
+    /// See [`RecordedTraffic::counted_since`].
+    pub counted_since: Option<i64>,
+    /// What the table of each namespace lacks.
+    pub table_gaps: &'a BTreeMap<String, Vec<TableGap>>,
     /// When a folder recorded the calls of each namespace.
     pub active: &'a BTreeMap<String, RecordedTime>,
     /// The connections that the objects declare.
@@ -115,19 +120,29 @@ fn last_use(edge: &ObservedEdge) -> Option<i64> {
     second(edge.last)
 }
 
-impl Usage<'_> {
+impl<'a> Usage<'a> {
+    /// What `traffic` shows about rules that are unused for `limit` seconds.
+    pub fn of(traffic: &'a RecordedTraffic, limit: i64) -> Self {
+        let RecordedTraffic { index, edges, timeline, table_gaps, active, declared, .. } = traffic;
+        let counted_since = traffic.counted_since;
+        Self { index, edges, timeline, counted_since, table_gaps, active, declared, limit }
+    }
+
     /// The unused connections among the rules of `objects`. Infrastructure is always needed, and of a rule
     /// without evidence nothing is known.
     pub fn find<'r>(&self, objects: impl IntoIterator<Item = &'r Resource>) -> Vec<Unused<'r>> {
         let mut connections = BTreeMap::<Key, (Vec<_>, Option<i64>)>::new();
+        let uses = self.is_cluster().then(|| LastUses::new(self.edges));
         for object in objects {
             let (Some(direction), own) = (object.direction(), subject(object)) else { continue };
+            let uses = uses.as_ref().and_then(|uses| uses.of(object));
             for rule in object.evidence().iter().filter(|rule| !rule.refused) {
                 let ends = render::learned_direction(direction).subject_and_peer(&own, &rule.peer);
                 let (rules, last) =
                     connections.entry(key(ends.into(), rule.protocol, rule.port)).or_default();
                 rules.push((object, rule));
-                *last = (*last).max(rule.last_seen.as_ref().map(|time| time.0.as_second()));
+                let seen = uses.and_then(|uses| uses.of_rule(rule)).max(rule.last_seen.clone());
+                *last = (*last).max(seen.map(|time| time.0.as_second()));
             }
         }
         if connections.is_empty() {
@@ -233,10 +248,11 @@ impl Usage<'_> {
         }) {
             return None;
         }
+        let silent_since = self.start_of_silence(last_use);
         // The end that was watched for the shorter time decides.
         let IdleTime { total: idle, without_gaps } = rules
             .iter()
-            .map(|(object, _)| self.times_since(last_use, ends, object))
+            .map(|(object, _)| self.times_since(silent_since, ends, object))
             .reduce(|one, other| IdleTime {
                 total: one.total.min(other.total),
                 without_gaps: one.without_gaps.min(other.without_gaps),
@@ -280,6 +296,19 @@ impl Usage<'_> {
         Some(Unused { name, rules, last_use, cause, keep })
     }
 
+    fn is_cluster(&self) -> bool {
+        matches!(self.timeline, Timeline::AgentUntil(_))
+    }
+
+    /// The latest second in which a connection may have been made, if `last` is the recorded one.
+    fn start_of_silence(&self, last: i64) -> i64 {
+        if !self.is_cluster() {
+            return last;
+        }
+        let latest = last.saturating_add(MAX_LAG);
+        self.counted_since.map_or(latest, |since| since.clamp(last, latest))
+    }
+
     /// The recorded seconds since `last`, with and without the times in which flows of the object are missing.
     fn times_since(
         &self,
@@ -301,13 +330,22 @@ impl Usage<'_> {
                 time
             }
         };
-        let span = |gap: &Gap| {
-            (
-                gap.since.as_ref().map_or(last, |time| time.0.as_second().max(last)),
-                gap.until.as_ref().map_or(i64::MAX, |time| time.0.as_second()),
-            )
+        let span = |since: Option<i64>, until: Option<i64>| {
+            (since.map_or(last, |since| since.max(last)), until.unwrap_or(i64::MAX))
         };
-        let gaps: RecordedTime = object.gaps().iter().map(span).collect();
+        let of_source = |gap: &Gap| {
+            let [since, until] =
+                [&gap.since, &gap.until].map(|time| time.as_ref().map(|time| time.0.as_second()));
+            // The end of a loss is written with the counts.
+            let lag = if self.is_cluster() && gap.lost.is_some() { MAX_LAG } else { 0 };
+            span(since, until.map(|until| until + lag))
+        };
+        // An agent without tables keeps the statuses current instead.
+        let of_table = self.table_gaps.get(&object.key().namespace).into_iter().flatten();
+        let of_table = of_table
+            .filter(|gap| gap.is_loss() || matches!(gap.cause, GapCause::Unreadable(_)))
+            .map(|gap| span(second(gap.since), second(gap.until)));
+        let gaps: RecordedTime = object.gaps().iter().map(of_source).chain(of_table).collect();
         let missing: i64 = gaps
             .periods()
             .iter()

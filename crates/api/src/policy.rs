@@ -157,7 +157,7 @@ pub struct WorkloadNetworkPolicyStatus {
     /// When learning began for this workload and direction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learned_since: Option<Time>,
-    /// The time of the newest counted observation; after a restart, older ones are skipped.
+    /// The time of the newest observation when the status was written. Counts and times end there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub learned_until: Option<MicroTime>,
     /// When a rule was last added.

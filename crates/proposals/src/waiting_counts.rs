@@ -1,24 +1,19 @@
-//! Connections that are counted for an object but not written to it yet, in a form that can be
-//! stored elsewhere.
+//! Connections that are counted for an object but not written to it yet, as the agent reports
+//! them to the plugin.
 //!
-//! An entry is identified by a short hash, so that the counts of many objects fit into one. The hash
-//! is part of a stored format and must not change.
+//! An entry is identified by a short hash, which is part of the protocol and must not change.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{PeerRef, Protocol, RuleEvidence, UncoveredPeer};
-use netenf_learn::Timestamp;
-use netenf_learn::proposal::{ConnectionCounts, Proposal};
-use netenf_objects::time::{api_time, later};
-use serde::{Deserialize, Serialize};
+use netenf_learn::proposal::{ConnectionCounts, Evidence, Proposal};
 use sha2::{Digest as _, Sha256};
 
 use crate::render;
 
 /// Number of connections by rule and by uncovered item of one object.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct WaitingCounts(pub Arc<[(u32, u64)]>);
 
 // === impl WaitingCounts ===
@@ -28,11 +23,7 @@ impl WaitingCounts {
     pub fn new(fresh: &Proposal, written: &ConnectionCounts) -> Self {
         let rules = fresh.evidence.iter().filter_map(|evidence| {
             let count = written.new_connections_of_rule(evidence);
-            let key = || {
-                let protocol = render::protocol(evidence.protocol);
-                rule_key(&render::peer(&evidence.peer), Some(evidence.port), protocol)
-            };
-            (count > 0).then(|| (key(), count))
+            (count > 0).then(|| (key_of_learned(evidence), count))
         });
         let uncovered = fresh.uncovered.iter().filter_map(|item| {
             let count = written.new_connections_of_uncovered(item);
@@ -60,36 +51,35 @@ impl WaitingCounts {
         self.0.is_empty()
     }
 
-    /// The number of entries.
-    pub fn len(&self) -> usize {
-        self.0.len()
+    /// The keys of the rules of `unwritten` that have no new connection, and that the `stored` rules
+    /// lack. A person has pruned these.
+    pub fn keys_of_pruned(unwritten: &Proposal, stored: &[RuleEvidence]) -> Vec<u32> {
+        let known: HashSet<u32> =
+            stored.iter().map(|rule| rule_key(&rule.peer, rule.port, rule.protocol)).collect();
+        let unused = unwritten.evidence.iter().filter(|evidence| evidence.count == 0);
+        unused.map(key_of_learned).filter(|key| !known.contains(key)).collect()
     }
 
     /// Adds the connections to the entries of a status. An entry that somebody removed or changed
     /// gets none.
-    ///
-    /// Their own times are not saved, so they count as seen at `until`, the latest possible time.
-    /// An earlier one could make a rule that is in use look unused.
-    pub fn add_to(
-        &self,
-        rules: &mut [RuleEvidence],
-        uncovered: &mut [UncoveredPeer],
-        until: Option<Timestamp>,
-    ) {
+    pub fn add_to(&self, rules: &mut [RuleEvidence], uncovered: &mut [UncoveredPeer]) {
         let mut counts = self.0.to_vec();
-        let mut add = |key: u32, count: &mut i64, last_seen: &mut Option<Time>| {
+        let mut add = |key: u32, count: &mut i64| {
             let Some(position) = counts.iter().position(|(own, _)| *own == key) else { return };
             *count = count.saturating_add_unsigned(counts.swap_remove(position).1);
-            *last_seen = later(last_seen.take(), until.and_then(api_time));
         };
         for rule in rules.iter_mut().filter(|rule| rule.end_port.is_none()) {
-            let key = rule_key(&rule.peer, rule.port, rule.protocol);
-            add(key, &mut rule.count, &mut rule.last_seen);
+            add(rule_key(&rule.peer, rule.port, rule.protocol), &mut rule.count);
         }
         for item in uncovered {
-            add(uncovered_key(&item.id), &mut item.count, &mut item.last_seen);
+            add(uncovered_key(&item.id), &mut item.count);
         }
     }
+}
+
+fn key_of_learned(evidence: &Evidence) -> u32 {
+    let protocol = render::protocol(evidence.protocol);
+    rule_key(&render::peer(&evidence.peer), Some(evidence.port), protocol)
 }
 
 /// Hashes what identifies a rule: its peer, without what may be learned later, and its port.

@@ -1,6 +1,6 @@
 //! Writes what was learned about a workload to its proposal or policy.
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, MicroTime};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, MicroTime, Time};
 use netenf_api::{
     Gap, RuleEvidence, UncoveredPeer, Violation, WorkloadNetworkPolicy,
     WorkloadNetworkPolicyProposal,
@@ -32,7 +32,8 @@ pub struct LearnedInput<'a> {
 pub enum LearnedChange {
     /// Nothing changed.
     Unchanged,
-    /// Only counts and times changed, which can wait for the next write.
+    /// Only counts and times changed, which can wait for the next write. Those of undecided
+    /// violations cannot: a person watches them, and they end a trial.
     Counts,
     /// Something else changed.
     Rules,
@@ -118,7 +119,7 @@ fn proposal_change(
         let mut proposal = proposal.clone();
         if let Some(status) = &mut proposal.status {
             clear_counts(&mut status.rules, &mut status.uncovered);
-            clear_numbers(&mut status.conditions, &mut status.gaps);
+            clear_numbers(&mut status.conditions, &mut status.gaps, None);
         }
         proposal
     };
@@ -126,19 +127,20 @@ fn proposal_change(
 }
 
 fn policy_change(stored: &WorkloadNetworkPolicy, merged: &WorkloadNetworkPolicy) -> LearnedChange {
+    let since = stored.in_force_since();
     let without_counts = |policy: &WorkloadNetworkPolicy| {
         let mut policy = policy.clone();
         if let Some(status) = &mut policy.status {
             clear_counts(&mut status.rules, &mut status.uncovered);
-            clear_numbers(&mut status.conditions, &mut status.gaps);
+            clear_numbers(&mut status.conditions, &mut status.gaps, since.as_ref());
             status.violation_count = 0;
-            let known = status.acknowledged_violations.iter_mut().map(|one| &mut one.violation);
-            for violation in status.violations.iter_mut().chain(known) {
+            for violation in status.acknowledged_violations.iter_mut().map(|one| &mut one.violation)
+            {
                 violation.count = 0;
-                violation.last_seen = violation.first_seen.clone();
+                // The first repeat under the current rules shows that they still deny it.
+                let reached = since.clone().filter(|since| violation.last_seen >= *since);
+                violation.last_seen = reached.unwrap_or_else(|| violation.first_seen.clone());
             }
-            // Their order depends on times, which are ignored here.
-            status.violations.sort_by(|a, b| a.id.cmp(&b.id));
         }
         policy
     };
@@ -159,22 +161,25 @@ fn compare<T: PartialEq>(
     }
 }
 
-/// Removes numbers from conditions and gaps. That a node reports again stays visible.
-fn clear_numbers(conditions: &mut [Condition], gaps: &mut [Gap]) {
+/// Removes numbers from conditions and gaps. That a node reports again stays visible, and so does
+/// the first loss after `in_force_since`, which `confirm` asks about.
+fn clear_numbers(conditions: &mut [Condition], gaps: &mut [Gap], in_force_since: Option<&Time>) {
     for condition in conditions {
         condition.message.retain(|letter| !letter.is_ascii_digit());
     }
     for gap in gaps.iter_mut().filter(|gap| gap.lost.is_some()) {
-        (gap.lost, gap.until) = (None, None);
+        let reached = in_force_since.filter(|since| gap.until.as_ref() >= Some(since));
+        (gap.lost, gap.until) = (None, reached.cloned());
     }
 }
 
+/// That an entry was seen at all stays visible.
 fn clear_counts(rules: &mut [RuleEvidence], uncovered: &mut [UncoveredPeer]) {
     for rule in rules {
-        (rule.count, rule.last_seen) = (0, None);
+        (rule.count, rule.last_seen, rule.example) = (rule.count.min(1), None, None);
     }
     for item in uncovered {
-        (item.count, item.last_seen) = (0, None);
+        (item.count, item.last_seen) = (item.count.min(1), None);
     }
 }
 

@@ -221,6 +221,14 @@ impl ControlPlane {
         self.base.etcd.put(entries)
     }
 
+    /// The number of all writes to etcd so far, and their bytes.
+    ///
+    /// # Errors
+    /// If etcd does not answer.
+    pub fn written(&self) -> anyhow::Result<[f64; 2]> {
+        self.base.etcd.written()
+    }
+
     /// Deletes all old versions of objects from etcd and the API server. A client that resumes an
     /// old watch then gets the error that its resource version is too old.
     ///

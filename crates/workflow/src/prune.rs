@@ -105,8 +105,7 @@ fn find<'a>(
     traffic: &RecordedTraffic,
     plan: &mut Plan,
 ) -> Vec<Unused<'a>> {
-    let RecordedTraffic { index, edges, timeline, active, declared, .. } = traffic;
-    let usage = Usage { index, edges, timeline, active, declared, limit: request.unused_for };
+    let usage = Usage::of(traffic, request.unused_for);
     let selected: BTreeSet<_> = selected.iter().map(|stored| stored.object.key()).collect();
     let mut found = usage.find(store.objects().iter().map(|stored| &stored.object));
     found.retain(|unused| unused.rules.iter().any(|(object, _)| selected.contains(&object.key())));

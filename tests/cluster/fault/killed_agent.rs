@@ -56,7 +56,7 @@ enum When {
 struct RunResult {
     /// The objects after each step, and after the end of the agent.
     snapshots: Vec<Vec<Value>>,
-    /// The successful writes.
+    /// The successful writes before the end of the agent.
     writes: Vec<String>,
 }
 
@@ -117,10 +117,10 @@ impl Scenario {
         let mut snapshots: Vec<Vec<Value>> =
             self.steps.iter().map(|step| run.execute(step)).collect();
         assert_eq!(run.was_killed, when.is_some(), "{when:?}");
+        let writes = writes.lock().unwrap().clone();
         // The agent writes the last counts when it ends.
         run.agent.stop();
         snapshots.push(snapshot(&namespace.name, self.left_out));
-        let writes = writes.lock().unwrap().clone();
         RunResult { snapshots, writes }
     }
 
@@ -260,8 +260,8 @@ fn replay_arguments(namespace: &str) -> Vec<String> {
     ]
 }
 
-/// Fields that depend on the name of the namespace.
-const NAMESPACE_FIELDS: [&str; 1] = ["id"];
+/// IDs depend on the name of the namespace, and flows that are read again are counted again.
+const VARYING_FIELDS: [&str; 2] = ["id", "count"];
 
 /// Number of flows in the recording.
 const FLOWS: u64 = 389;
@@ -304,7 +304,7 @@ fn another_agent_continues_learning() {
         arguments: replay_arguments,
         steps: &LEARNING,
         min_writes: 10,
-        left_out: &NAMESPACE_FIELDS,
+        left_out: &VARYING_FIELDS,
     };
     learning.run_all();
 }

@@ -1,12 +1,13 @@
-//! Each connection is counted once, whichever side ends in the middle of a stream.
+//! No connection is lost, whichever side ends in the middle of a stream.
 
 use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 
 use netenf_testkit::control_plane::proxy::{Action, Stage};
 use rstest::rstest;
+use serde_json::json;
 
-use super::api::await_that;
+use super::api::{await_eq, await_that};
 use super::scenario::Scenario;
 use super::source::Provider::{self, Calico, Cilium, Istio};
 use super::source::Source;
@@ -36,7 +37,7 @@ fn counts_exactly_when_the_peer_is_killed(#[values(Cilium, Calico, Istio)] provi
 }
 
 #[rstest]
-fn counts_exactly_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] provider: Provider) {
+fn loses_no_count_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] provider: Provider) {
     let (scenario, source) = (Scenario::create(), Source::start(provider));
     let agent = scenario.start("one", &source.arguments());
     source.connect(&scenario.flows, &[80, 80, 81]);
@@ -48,8 +49,19 @@ fn counts_exactly_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] pro
     source.connect(&scenario.flows, &[80, 81, 82]);
     let _agent = scenario.start("two", &source.arguments());
 
-    scenario.await_counts(&[(80, 503), (81, 2), (82, 1)]);
+    // The last flows are read again.
+    await_counts_between(&scenario, [(503, 1005), (2, 3), (1, 1)]);
     assert!(!scenario.has_gap("Interrupted"), "nothing was lost");
+}
+
+/// Waits until the ports 80, 81 and 82 have from the first to the second number of connections.
+#[track_caller]
+fn await_counts_between(scenario: &Scenario, limits: [(u64, u64); 3]) {
+    await_eq(|| scenario.rules(&["port"]), &json!([[80], [81], [82]]));
+    let counts = scenario.rules(&["count"]);
+    for (position, (least, most)) in limits.into_iter().enumerate() {
+        assert!((least..=most).contains(&counts[position][0].as_u64().unwrap()), "{counts}");
+    }
 }
 
 #[test]
@@ -90,19 +102,23 @@ fn a_slow_write_does_not_replace_the_last_status() {
 #[case::cilium(Cilium, 500)]
 #[case::calico(Calico, 500)]
 #[case::istio(Istio, 0)]
-fn counts_exactly_when_the_agent_is_killed(#[case] provider: Provider, #[case] on_the_way: u16) {
+fn loses_no_rule_when_the_agent_is_killed(#[case] provider: Provider, #[case] on_the_way: u16) {
     let (scenario, source) = (Scenario::create(), Source::start(provider));
     let agent = scenario.start("one", &source.arguments());
     source.connect(&scenario.flows, &[80, 80, 81]);
     scenario.await_counts(&[(80, 2), (81, 1)]);
 
+    let lease = || scenario.agent_kubectl().run("get lease/netenf-controller -o json");
+    await_that("the Lease has the progress", || !lease().contains("1970-01-01"));
+
     source.connect(&scenario.flows, &vec![80; on_the_way.into()]);
     drop(agent);
     source.connect(&scenario.flows, &[80, 81, 82]);
     // The next leader would wait 15 seconds for the Lease to expire.
-    let released = serde_json::json!({"spec": {"holderIdentity": null}});
+    let released = json!({"spec": {"holderIdentity": null}});
     scenario.agent_kubectl().patch("lease/netenf-controller", &released);
     let _agent = scenario.start("two", &source.arguments());
 
-    scenario.await_counts(&[(80, 3 + u64::from(on_the_way)), (81, 2), (82, 1)]);
+    await_counts_between(&scenario, [(3, 5 + u64::from(on_the_way)), (2, 3), (1, 1)]);
+    assert_eq!(scenario.has_gap("Interrupted"), provider == Istio);
 }

@@ -1,199 +1,282 @@
-//! The agent while it learns a large cluster, and then on an ordinary day, when all traffic is
-//! known: the section `agent` of `xtask bench`.
+//! The agent in an hour of known traffic: the section `agent` of `xtask bench`.
+//!
+//! ```text
+//! learn -> promote two thirds of the namespaces -> acknowledge -> restart -> all edges again -> an hour
+//! ```
+//!
+//! An earlier release runs at the same time and reads the same Hubble server, with an API server of
+//! its own. So does today's agent in a smaller cluster.
 
-use std::path::Path;
-use std::time::Duration;
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::thread;
+use std::time::{Duration, Instant};
 
 use futures_util::{StreamExt as _, stream};
-use k8s_openapi::api::networking::v1::NetworkPolicy;
 use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
-use netenf_api::WorkloadNetworkPolicyProposal;
-use netenf_api::metadata::PROMOTE_LABEL;
+use netenf_api::metadata::{ACKNOWLEDGE_ANNOTATION_PREFIX, PROMOTE_LABEL};
+use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_testkit::benchmark::{self, at_most, grouped, scaled, table, targets};
-use netenf_testkit::generate::Traffic;
+use netenf_testkit::control_plane::{Client, ControlPlane, Options};
+use netenf_testkit::deadline::wait_every;
+use netenf_testkit::generate::{GeneratedCluster, Traffic};
 use serde_json::json;
-use tokio::task::block_in_place;
-use tokio::time::{Instant, sleep};
+use tokio::runtime::Runtime;
 
-use super::feed::FlowWriter;
+use super::live_traffic::LiveTraffic;
 use super::usage::Usage;
-use super::{Cluster, count, start_agent};
-use crate::agent::Agent;
+use super::{LONG, count, proposals, workloads};
+use crate::agent::{Agent, account};
+use crate::{connect, new_plane};
 
-/// The time for which the agent is measured without flows.
-const IDLE: Duration = Duration::from_secs(10);
+/// The workloads of the compared cluster, and of the smaller one. Each has about two pods.
+const WORKLOADS: [usize; 2] = [450, 90];
 
-/// The time limit for writing all objects.
-const WRITING: Duration = Duration::from_mins(45);
+/// The number of servers that a workload calls.
+const PEERS: usize = 50;
 
-/// Flows a second on an ordinary day.
-const KNOWN_RATE: u64 = 1_000;
+/// The number of flows in which the generator goes through all edges, for each edge.
+const FLOWS_PER_EDGE: u64 = 12;
 
-/// The seconds for which known flows are measured: the interval of counts, in which each object is
-/// written once.
-const MEASURED: usize = 600;
+/// Flows a second while all edges are sent.
+const LEARNING_RATE: u64 = 2_500;
 
-/// The seconds of known flows before that. The first counts are due after ten minutes, and the API
-/// server needs some more for them.
-const WARM_UP: usize = 240;
+/// Releases until 0.3.0 save their counts in `ConfigMaps`.
+const RELEASE_RULES: &str = "
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: counts, namespace: netenf}
+rules: [{apiGroups: [''], resources: [configmaps], verbs: [create, get, update]}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: counts, namespace: netenf}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: counts}
+subjects: [{kind: ServiceAccount, name: netenf-agent, namespace: netenf}]
+";
 
-/// The status interval in seconds, in which a policy with violations is written once.
-const STATUS_INTERVAL: usize = 30;
-
-/// The agent at the start of a phase.
-struct Phase<'a> {
-    agent: &'a Agent,
-    start: Instant,
-    usage: Usage,
-    writes: u64,
+/// An agent with its own API server.
+struct Side {
+    name: &'static str,
+    program: PathBuf,
+    plane: ControlPlane,
+    account: Client,
+    client: kube::Client,
+    agent: Option<Agent>,
+    pods: usize,
 }
 
-/// An agent that gets known flows.
-struct SteadyState<'a> {
-    agent: &'a Agent,
-    /// The number of all flows so far.
-    sent: u64,
-}
-
-/// What is measured in a phase.
-struct Measured {
-    row: String,
-    cores: f64,
+/// What a side has used so far, or in a phase.
+#[derive(Clone, Copy)]
+struct Figures {
+    seconds: f64,
     /// The peak memory since the agent's start, in MB.
     peak: f64,
+    writes: f64,
+    megabytes: f64,
 }
 
-/// What is measured of one agent.
-struct Run {
-    tables: String,
-    learning: Measured,
-    monitoring: Measured,
-}
+/// The rows of a cluster, and the figures of each side's hour.
+type Measured = (Vec<String>, Vec<Figures>);
 
-#[tokio::test(flavor = "multi_thread")]
+#[test]
 #[ignore = "a benchmark"]
-async fn figures() {
-    // Both agents run at the same time, each with its own API server, so they get the same noise.
-    let release = Agent::compared_program().map(|program| {
-        let runtime = tokio::runtime::Handle::current();
-        std::thread::spawn(move || runtime.block_on(measure(&program)))
+fn figures() {
+    let runtime = &Runtime::new().unwrap();
+    let today = ("netenf", Agent::program());
+    let compared = Agent::compared_program().map(|program| ("the release", program));
+    let ((mut rows, hour), (small, _)) = thread::scope(|scope| {
+        let small = scope.spawn(|| measure(runtime, WORKLOADS[1], vec![today.clone()]));
+        let programs = [today.clone()].into_iter().chain(compared).collect();
+        (measure(runtime, WORKLOADS[0], programs), small.join().unwrap())
     });
-    let now = measure(&Agent::program()).await;
-    let mut ratios = Vec::new();
-    if let Some(release) = release.map(|thread| block_in_place(|| thread.join().unwrap())) {
-        eprintln!("the release:\n\n{}", release.tables);
-        for (mode, now, release) in [
-            ("learning", &now.learning, &release.learning),
-            ("monitor mode", &now.monitoring, &release.monitoring),
-        ] {
-            let figure = |name| format!("known flows, {mode}: {name}, relative to the release");
-            ratios.push(at_most(&figure("CPU time"), now.cores / release.cores, 0.1));
-            ratios.push(at_most(&figure("peak memory"), now.peak / release.peak, 0.6));
-        }
+    rows.extend(small);
+    let header = "phase | agent | pods | edges | seconds | CPU s | cores | peak MB | writes to etcd | written MB";
+    let mut tables = table(header, rows);
+    if let [now, release] = hour[..] {
+        tables += &targets([
+            at_most(
+                "written bytes, relative to the release",
+                now.megabytes / release.megabytes,
+                0.1,
+            ),
+            at_most("CPU time, relative to the release", now.seconds / release.seconds, 0.4),
+            at_most("peak memory, relative to the release", now.peak / release.peak, 0.8),
+        ]);
     }
-    let ratios = if ratios.is_empty() { String::new() } else { targets(ratios) };
-    let rule = format!("kB for a protecting rule | {:.1}", memory_of_a_rule().await);
-    benchmark::publish(&(now.tables + &table("figure | measured", [rule]) + &ratios));
+    benchmark::publish(&tables);
 }
 
-async fn measure(program: &Path) -> Run {
+fn measure(
+    runtime: &Runtime,
+    workloads: usize,
+    programs: Vec<(&'static str, PathBuf)>,
+) -> Measured {
+    let workloads = scaled(workloads);
     let traffic = Traffic {
-        flows: scaled(1_200_000) as u64,
-        workloads: scaled(2_000),
-        replicas: 9,
-        edges: scaled(2_000) * scaled(50),
-        namespaces: scaled(50),
-        nodes: scaled(100),
-        rate: 20_000,
+        flows: u64::MAX,
+        workloads,
+        edges: workloads * PEERS.min(workloads / 3),
+        namespaces: (workloads / 30).max(3),
+        external: 0,
+        drops: 0,
+        probes: 0,
         ..Traffic::default()
     };
-    let Cluster { plane: _plane, client, account, agent, feed, pods } =
-        Cluster::start(program, &traffic, &[]).await;
-    let phase = Phase::start(&agent);
-    sleep(IDLE).await;
-    let mut rows = vec![phase.end("idle, nothing learned").row];
+    let cluster = GeneratedCluster::of(&traffic).unwrap();
+    let [_, monitoring, protected] = thirds(&cluster);
+    let mut live = LiveTraffic::start(&traffic, &cluster, &protected);
+    let mut sides: Vec<_> =
+        programs.into_iter().map(|program| Side::start(runtime, program, &cluster)).collect();
+    let all_edges = traffic.edges as u64 * FLOWS_PER_EDGE;
+    let mut rows = Vec::new();
+    let mut phase = |name: &str, sides: &[Side], work: &mut dyn FnMut()| {
+        let (start, before) = (Instant::now(), sides.iter().map(Side::figures).collect::<Vec<_>>());
+        work();
+        sides.iter().for_each(Side::wait_until_written);
+        let used: Vec<_> =
+            sides.iter().zip(before).map(|(side, before)| side.figures().since(before)).collect();
+        rows.extend(
+            sides.iter().zip(&used).map(|(side, used)| side.row(name, start.elapsed(), *used)),
+        );
+        used
+    };
 
-    let phase = Phase::start(&agent);
-    let mut new_flows = feed.open(&traffic, 0);
-    let seconds = block_in_place(|| new_flows.send(traffic.flows)).as_secs_f64();
-    let name = format!("learning from {} flows a second", grouped(traffic.flows as f64 / seconds));
-    rows.push(phase.end(&name).row);
-
-    let phase = Phase::start(&agent);
-    wait_until_written(&agent, Some(traffic.flows)).await;
-    rows.push(phase.end("until everything is written").row);
-
-    // The same conversations again, which go through all edges in turn.
-    let known = Traffic { flows: u64::MAX, rate: KNOWN_RATE, ..traffic.clone() };
-    let mut steady = SteadyState { agent: &agent, sent: traffic.flows };
-    let learning = steady.measure(feed.open(&known, 2), WARM_UP, MEASURED, "learning");
-    rows.push(learning.row.clone());
-    let sizes = [pods as u64, traffic.workloads as u64]
-        .into_iter()
-        .chain(["netenf_edges", "netenf_proposals_learned"].map(|name| count(&agent, name)));
-    let sizes: Vec<_> = sizes.map(grouped).collect();
-
-    let phase = Phase::start(&agent);
-    promote_all(&client, "monitor").await;
-    // An earlier release can lose its Lease here, and then begins a new term.
-    wait_until_written(&agent, if program == Agent::program() { Some(steady.sent) } else { None })
-        .await;
-    rows.push(phase.end("promoting all proposals").row);
-    let left: Api<WorkloadNetworkPolicyProposal> = Api::all(client);
-    assert_eq!(left.list_metadata(&ListParams::default()).await.unwrap().items.len(), 0);
+    sides.iter_mut().for_each(|side| side.restart(live.address()));
+    phase("learning all edges", &sides, &mut || live.send_from_start(all_edges, LEARNING_RATE));
+    phase("promoting", &sides, &mut || {
+        let promote = |side: &Side| {
+            let client = side.client.clone();
+            let (monitoring, protected) = (&monitoring, &protected);
+            async move {
+                promote_all(&client, "monitor", |name| monitoring.contains(name)).await;
+                promote_all(&client, "protect", |name| protected.contains(name)).await;
+            }
+        };
+        runtime.block_on(futures_util::future::join_all(sides.iter().map(promote)));
+    });
+    for side in &sides {
+        wait_until("the retries are acknowledged", || {
+            live.send_retries();
+            runtime.block_on(acknowledge_all(&side.client)) >= live.retrying_count()
+        });
+    }
 
     // A new agent has the memory of an ordinary day, without the peak of the promotion.
-    drop(agent);
-    let agent = start_agent(program, &account, &feed, &[]).await;
-    let allowed = Traffic { external: 0, drops: 0, probes: 0, ..traffic.clone() };
-    let phase = Phase::start(&agent);
-    block_in_place(|| feed.open(&allowed, 40).send(allowed.flows));
-    rows.push(phase.end("after a restart, all edges again").row);
-    wait_until_written(&agent, Some(allowed.flows)).await;
-
-    let mut steady = SteadyState { agent: &agent, sent: allowed.flows };
-    let allowed = feed.open(&Traffic { flows: u64::MAX, rate: KNOWN_RATE, ..allowed }, 42);
-    let monitoring = steady.measure(allowed, WARM_UP, MEASURED, "in monitor mode");
-    rows.push(monitoring.row.clone());
-
-    // No rule allows the flows to outside addresses, those from nodes, or those that another policy
-    // drops.
-    let name = format!("of which {} % have no rule", known.external + known.probes + known.drops);
-    rows.push(
-        steady.measure(feed.open(&known, 57), STATUS_INTERVAL, 4 * STATUS_INTERVAL, &name).row,
-    );
-    wait_until_written(&agent, Some(steady.sent)).await;
-    let tables = table("phase | seconds | memory MB | peak MB | cores | write requests", rows)
-        + &table("pods | workloads | edges | proposals", [sizes.join(" | ")]);
-    Run { tables, learning, monitoring }
+    sides.iter_mut().for_each(|side| side.restart(live.address()));
+    phase("a new leader sees all edges", &sides, &mut || {
+        live.send_from_start(all_edges, LEARNING_RATE)
+    });
+    let minutes = std::env::var("NETENF_BENCH_MINUTES").map_or(60, |text| text.parse().unwrap());
+    let rate = (workloads as u64).div_ceil(2);
+    let name = format!("{rate} known flows a second");
+    let hour = phase(&name, &sides, &mut || live.send_from_start(rate * 60 * minutes, rate));
+    for side in &sides {
+        assert_eq!(count(side.agent(), "netenf_flows_lost"), 0, "{} has lost flows", side.name);
+        assert_eq!(
+            count(side.agent(), "netenf_violations"),
+            0,
+            "{} has undecided violations",
+            side.name
+        );
+    }
+    (rows, hour)
 }
 
-/// Waits until the agent leads and writes no more. If `flows` is given, it must have received exactly
-/// those, and must not lose its Lease.
-async fn wait_until_written(agent: &Agent, flows: Option<u64>) {
-    let (start, mut writes) = (Instant::now(), None);
-    loop {
-        let is_leader = count(agent, "netenf_leader") == 1;
-        assert!(is_leader || flows.is_none(), "the agent has lost its Lease");
-        let has_all = flows.is_none_or(|flows| count(agent, "netenf_flows_received") == flows);
-        let is_done = is_leader && has_all && agent.is_idle();
-        let earlier = std::mem::replace(&mut writes, is_done.then(|| agent.writes()));
-        if is_done && earlier == writes {
-            return;
+/// The namespaces that learn, that monitor and that are protected.
+fn thirds(cluster: &GeneratedCluster) -> [BTreeSet<String>; 3] {
+    let all = cluster.workloads.iter().map(|workload| &workload.namespace);
+    let all: BTreeSet<_> = all.filter(|name| *name != "kube-system").collect();
+    [0, 1, 2].map(|third| all.iter().skip(third).step_by(3).map(|name| (*name).clone()).collect())
+}
+
+impl Side {
+    fn start(
+        runtime: &Runtime,
+        (name, program): (&'static str, PathBuf),
+        cluster: &GeneratedCluster,
+    ) -> Self {
+        let plane = new_plane(Options::default());
+        let (client, account) = (runtime.block_on(connect(plane.admin())), account(&plane));
+        plane
+            .admin()
+            .kubectl_with_input(RELEASE_RULES, &["create", "--validate=false", "-f", "-"])
+            .unwrap();
+        let pods = runtime.block_on(workloads::create(&client, cluster));
+        Self { name, program, plane, account, client, agent: None, pods }
+    }
+
+    fn agent(&self) -> &Agent {
+        self.agent.as_ref().unwrap()
+    }
+
+    /// Starts an agent with default options, and waits until it follows the flows.
+    fn restart(&mut self, hubble: &str) {
+        if let Some(agent) = self.agent.take() {
+            agent.stop();
         }
-        assert!(start.elapsed() < WRITING, "flows were lost, or not everything is written");
-        // Each question costs the agent CPU time, so they are rare.
-        sleep(Duration::from_secs(2)).await;
+        let arguments = ["--provider-name=cilium", &format!("--provider-endpoint={hubble}")];
+        self.agent = Some(Agent::start_program(&self.program, &self.account, "one", &arguments));
+        wait_until("the agent follows the flows", || count(self.agent(), "netenf_source_up") == 1);
+    }
+
+    /// Waits until it has written nothing for longer than a flush takes.
+    fn wait_until_written(&self) {
+        let mut last = (self.agent().writes(), Instant::now());
+        wait_until("everything is written", || {
+            let writes = self.agent().writes();
+            if writes > last.0 + 1 || !self.agent().is_idle() {
+                last = (writes, Instant::now());
+            }
+            last.1.elapsed() > Duration::from_secs(7)
+        });
+    }
+
+    fn figures(&self) -> Figures {
+        let Usage { peak, processor, .. } = Usage::of(self.agent().id());
+        let [writes, bytes] = self.plane.written().unwrap();
+        Figures { seconds: processor.as_secs_f64(), peak, writes, megabytes: bytes / 1e6 }
+    }
+
+    #[expect(clippy::print_stderr, reason = "shows the progress of a run that takes over an hour")]
+    fn row(&self, phase: &str, duration: Duration, used: Figures) -> String {
+        let Figures { seconds, peak, writes, megabytes } = used;
+        let [pods, edges] = [self.pods as u64, count(self.agent(), "netenf_edges")].map(grouped);
+        let (duration, writes) = (duration.as_secs_f64(), grouped(writes));
+        let row = format!(
+            "{phase} | {} | {pods} | {edges} | {} | {seconds:.1} | {:.3} | {peak:.0} | {writes} | {megabytes:.1}",
+            self.name,
+            grouped(duration),
+            seconds / duration,
+        );
+        eprintln!("{row}");
+        row
     }
 }
 
-/// Promotes all proposals.
-async fn promote_all(client: &kube::Client, mode: &str) {
+impl Figures {
+    fn since(self, before: Self) -> Self {
+        Self {
+            seconds: self.seconds - before.seconds,
+            writes: self.writes - before.writes,
+            megabytes: self.megabytes - before.megabytes,
+            peak: self.peak,
+        }
+    }
+}
+
+/// Asks rarely, since each question costs the agent CPU time.
+fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
+    wait_every(Duration::from_secs(2), LONG, what, || Ok(holds().then_some(()))).unwrap();
+}
+
+/// Promotes the proposals of the `selected` namespaces.
+async fn promote_all(client: &kube::Client, mode: &str, selected: impl Fn(&str) -> bool) {
     let promotion = &Patch::Merge(json!({"metadata": {"labels": {PROMOTE_LABEL: mode}}}));
-    let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
-    let proposals = all.list_metadata(&ListParams::default()).await.unwrap().items;
-    let promotions = stream::iter(&proposals).for_each_concurrent(4, |proposal| async move {
+    let mut all = proposals(client).list_metadata(&ListParams::default()).await.unwrap().items;
+    all.retain(|proposal| selected(&proposal.namespace().unwrap()));
+    let promotions = stream::iter(&all).for_each_concurrent(4, |proposal| async move {
         let api: Api<WorkloadNetworkPolicyProposal> =
             Api::namespaced(client.clone(), &proposal.namespace().unwrap());
         api.patch_metadata(&proposal.name_any(), &PatchParams::default(), promotion).await.unwrap();
@@ -201,69 +284,20 @@ async fn promote_all(client: &kube::Client, mode: &str) {
     promotions.await;
 }
 
-/// Protects all workloads of a smaller cluster, and lets the agent evaluate some connections.
-/// Returns the kB that a rule adds.
-async fn memory_of_a_rule() -> f64 {
-    let traffic = Traffic {
-        flows: scaled(100_000) as u64 + KNOWN_RATE,
-        workloads: scaled(200),
-        edges: scaled(200) * scaled(50),
-        namespaces: scaled(10),
-        ..Traffic::default()
-    };
-    let Cluster { plane: _plane, client, agent, feed, .. } =
-        Cluster::start(&Agent::program(), &traffic, &["--learning-flush-interval=1s"]).await;
-    let (mut flows, learned) = (feed.open(&traffic, 0), traffic.flows - KNOWN_RATE);
-    block_in_place(|| flows.send(learned));
-    wait_until_written(&agent, Some(learned)).await;
-    let all: Api<WorkloadNetworkPolicyProposal> = Api::all(client.clone());
-    let proposals = all.list(&ListParams::default()).await.unwrap().into_iter();
-    let rules: usize = proposals.map(|proposal| proposal.status.unwrap().rules.len()).sum();
-    let before = Usage::of(agent.id()).memory;
-    promote_all(&client, "protect").await;
-    wait_until_written(&agent, Some(learned)).await;
-    block_in_place(|| flows.send(KNOWN_RATE));
-    wait_until_written(&agent, Some(traffic.flows)).await;
-    let native: Api<NetworkPolicy> = Api::all(client);
-    let protected = native.list_metadata(&ListParams::default()).await.unwrap().items.len();
-    assert!(protected >= traffic.workloads, "only {protected} policies protect");
-    (Usage::of(agent.id()).memory - before) * 1e3 / rules as f64
-}
-
-impl SteadyState<'_> {
-    /// Sends flows for `warm_up` seconds, and then measures for `seconds`.
-    fn measure(
-        &mut self,
-        mut flows: FlowWriter,
-        warm_up: usize,
-        seconds: usize,
-        name: &str,
-    ) -> Measured {
-        let [before, measured] = [warm_up, seconds].map(|time| KNOWN_RATE * scaled(time) as u64);
-        self.sent += before + measured;
-        block_in_place(|| {
-            flows.send(before);
-            let phase = Phase::start(self.agent);
-            flows.send(measured);
-            phase.end(&format!("{} known flows a second, {name}", grouped(KNOWN_RATE)))
-        })
+/// Asks to acknowledge all violations. Returns how many are acknowledged already.
+async fn acknowledge_all(client: &kube::Client) -> usize {
+    let all: Api<WorkloadNetworkPolicy> = Api::all(client.clone());
+    let mut acknowledged = 0;
+    for policy in all.list(&ListParams::default()).await.unwrap() {
+        let api: Api<WorkloadNetworkPolicy> =
+            Api::namespaced(client.clone(), &policy.namespace().unwrap());
+        let Some(status) = &policy.status else { continue };
+        acknowledged += status.acknowledged_violations.len();
+        for violation in &status.violations {
+            let name = format!("{ACKNOWLEDGE_ANNOTATION_PREFIX}{}", violation.id);
+            let patch = Patch::Merge(json!({"metadata": {"annotations": {name: "on purpose"}}}));
+            api.patch_metadata(&policy.name_any(), &PatchParams::default(), &patch).await.unwrap();
+        }
     }
-}
-
-impl<'a> Phase<'a> {
-    fn start(agent: &'a Agent) -> Self {
-        Self { agent, start: Instant::now(), usage: Usage::of(agent.id()), writes: agent.writes() }
-    }
-
-    #[expect(clippy::print_stderr, reason = "shows the progress of a run that takes over an hour")]
-    fn end(self, name: &str) -> Measured {
-        let Usage { memory, peak, processor } = Usage::of(self.agent.id());
-        let seconds = self.start.elapsed().as_secs_f64();
-        let cores = processor.saturating_sub(self.usage.processor).as_secs_f64() / seconds;
-        let writes = grouped(self.agent.writes() - self.writes);
-        let row =
-            format!("{name} | {seconds:.0} | {memory:.0} | {peak:.0} | {cores:.3} | {writes}");
-        eprintln!("agent {}: {row}", self.agent.id());
-        Measured { row, cores, peak }
-    }
+    acknowledged
 }

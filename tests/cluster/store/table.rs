@@ -257,7 +257,7 @@ fn a_deleted_job_keeps_its_labels_and_is_no_finding() {
     assert!(policy()["spec"].to_string().contains(r#"{"app":"migrate"}"#), "{}", policy());
 }
 
-fn create_shop(client: &Client) -> (Kubectl<'_>, User<'_>) {
+pub(super) fn create_shop(client: &Client) -> (Kubectl<'_>, User<'_>) {
     let shop = Kubectl::in_new_namespace(client, "shop");
     for name in ["web", "db"] {
         shop.run(&format!("create deployment {name} --image=example.com/shop:1"));
@@ -276,7 +276,7 @@ fn create_job(shop: Kubectl<'_>) {
     }));
 }
 
-fn learn(feed: &Feed, agent: &Agent, call: &str) {
+pub(super) fn learn(feed: &Feed, agent: &Agent, call: &str) {
     feed.connect(call);
     feed.wait(agent);
 }

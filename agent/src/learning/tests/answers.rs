@@ -42,7 +42,7 @@ fn an_attempt_is_written_with_its_result(
 ) {
     let mut server = ApiServer::new();
     let agent = Agent::start(&server);
-    let mut term = Term::new(&agent.learning, Resume::default());
+    let mut term = Term::new(&agent.learning, None);
     let mut now = Instant::now();
     let mut flush = |flows: Vec<Observation>, after: Duration| {
         for flow in flows {

@@ -1,7 +1,7 @@
 //! More proposals change than can be written soon.
 
 use super::*;
-use crate::pending_changes::COUNTS_INTERVAL;
+use crate::pending_changes::STATUS_INTERVAL;
 
 const CLIENTS: i64 = 700;
 
@@ -27,10 +27,10 @@ fn write_all(agent: &Agent, term: &mut Term, server: &mut ApiServer, now: Instan
 }
 
 #[test]
-fn all_rules_and_counts_are_written_a_part_at_a_time() {
+fn all_rules_are_written_a_part_at_a_time_and_counts_within_the_budget() {
     let mut server = ApiServer { max_writes: u64::MAX, ..ApiServer::default() };
     let agent = Agent::start(&server);
-    let (mut term, start) = (Term::new(&agent.learning, Resume::default()), Instant::now());
+    let (mut term, start) = (Term::new(&agent.learning, None), Instant::now());
     let all_counts = |count| vec![count; usize::try_from(2 * CLIENTS).unwrap()];
     let (sender, acknowledged) = watch::channel(0);
 
@@ -48,7 +48,16 @@ fn all_rules_and_counts_are_written_a_part_at_a_time() {
     connect_all(&mut term, 2_000);
     assert_eq!(write_all(&agent, &mut term, &mut server, start), 0, "only counts changed");
     connect_all(&mut term, 3_000);
-    assert_eq!(write_all(&agent, &mut term, &mut server, start + COUNTS_INTERVAL), 256);
+    assert_eq!(write_all(&agent, &mut term, &mut server, start + STATUS_INTERVAL / 2), 0);
+    let (before, next_day) = (server.writes, Instant::now() + STATUS_INTERVAL);
+    for second in 0..60 {
+        write_all(&agent, &mut term, &mut server, next_day + Duration::from_secs(second));
+    }
+    assert_eq!(server.writes - before, 6);
+    assert_eq!(server.counts().into_values().filter(|count| *count == 3).count(), 6);
+
+    term.finish();
+    assert!(agent.write(&mut server).is_ok());
     assert_eq!(server.counts().into_values().collect::<Vec<_>>(), all_counts(3));
 }
 
@@ -56,7 +65,7 @@ fn all_rules_and_counts_are_written_a_part_at_a_time() {
 fn a_report_waits_until_the_rules_of_all_deleted_proposals_have_returned() {
     let mut server = ApiServer { max_writes: u64::MAX, ..ApiServer::default() };
     let agent = Agent::start(&server);
-    let (mut term, now) = (Term::new(&agent.learning, Resume::default()), Instant::now());
+    let (mut term, now) = (Term::new(&agent.learning, None), Instant::now());
     connect_all(&mut term, 1_000);
     write_all(&agent, &mut term, &mut server, now);
     let expected = server.counts();

@@ -50,7 +50,7 @@ fn learn(kind: &str, deleted: &str, deletion: Deletion) -> ApiServer {
         }
     };
     ["web", "db", "cache"].into_iter().for_each(create);
-    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    let mut term = Term::new(&agent.learning, None);
     delete_at(Deletion::BeforeItsFlows);
     for flow in observations(&[("web", "db", 1), ("web", "cache", 2), ("db", "cache", 3)]) {
         term.add_record(Record::Flow(flow));
@@ -90,7 +90,7 @@ fn its_rule_notes_a_later_workload_with_the_same_labels() {
     let create = |kind, name| objects(kind, name).into_iter().for_each(|it| index().apply(it));
     create("Job", "api");
     create("Deployment", "db");
-    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    let mut term = Term::new(&agent.learning, None);
     term.add_record(Record::Flow(opened_connection("api", "db", 1, 1000)));
     for object in objects("Job", "api") {
         index().delete(&object, Timestamp::from_seconds(1010));

@@ -1,5 +1,7 @@
 //! Objects that arrive after the first flows of their pods give the same rules.
 
+use std::collections::HashMap;
+
 use netenf_learn::observation::ReportedIdentity;
 use rstest::rstest;
 
@@ -17,7 +19,7 @@ fn rules(steps: &str) -> Vec<String> {
         }
     };
     create("Deployment", "db");
-    let mut term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+    let mut term = Term::new(&agent.learning, None);
     let own = opened_connection("api", "db", 1, 1000).source.identity;
     let other = Arc::new(ReportedIdentity { workload: None, ..(*own).clone() });
     let hook = Some(netenf_learn::observation::PodName::Exact("hook".into()));

@@ -2,8 +2,8 @@
 
 use super::deleted_workload::objects;
 use super::*;
+use crate::learning::expiry::EXPIRY_DELAY;
 use crate::memory::MemoryLimit;
-use crate::pending_changes::COUNTS_INTERVAL;
 
 struct Churn {
     server: ApiServer,
@@ -18,7 +18,7 @@ impl Churn {
         let server = ApiServer::new();
         let mut agent = Agent::start(&server);
         Arc::get_mut(&mut agent.learning).unwrap().memory_limit = memory_limit;
-        let term = Term::new(&agent.learning, agent.learning.resume(None, &HashMap::new()));
+        let term = Term::new(&agent.learning, None);
         Self { server, agent, term, now: Instant::now(), second: 1_000 }
     }
 
@@ -46,7 +46,7 @@ impl Churn {
 
     fn pass_time(&mut self) {
         for _ in 0..4 {
-            self.now += COUNTS_INTERVAL;
+            self.now += EXPIRY_DELAY;
             self.term.flush(false, Flush::Periodic(self.now));
             let _ = self.agent.write(&mut self.server);
         }
@@ -62,6 +62,7 @@ fn a_job_that_expires_and_returns_is_counted_like_one_that_stays() {
                 churn.connect(client, server, 1);
             }
         });
+        churn.term.flush(false, Flush::Final);
         churn.pass_time();
         let counts = churn.server.counts();
         assert_eq!(counts.values().collect::<Vec<_>>(), [&round; 6], "{counts:?}");
@@ -109,6 +110,8 @@ fn a_full_controller_counts_known_edges_and_gives_the_proposals_a_gap() {
     for port in (1..=1_007).chain([1]) {
         churn.connect("api", "db", port);
     }
+    churn.pass_time();
+    churn.term.flush(false, Flush::Final);
     churn.pass_time();
     assert_eq!(churn.server.counts()["deployment-db-ingress api:1"], 2);
     assert_eq!(churn.agent.learning.status.snapshot().funnel.lost, 7);

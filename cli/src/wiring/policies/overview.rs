@@ -286,6 +286,8 @@ impl Inventory {
                 index: &loaded.index,
                 edges: &self.traffic.edges,
                 timeline: &self.traffic.timeline,
+                counted_since: self.traffic.counted_since,
+                table_gaps: &self.traffic.table_gaps,
                 active: &self.traffic.active,
                 declared: &self.declared.connections,
                 limit,

@@ -1,17 +1,14 @@
-//! Brings counts and times up to the present by asking the agent, which writes them to the
-//! objects only seldom.
+//! Brings counts and times up to the present by asking the agent, which stores them only seldom.
 
 use std::collections::HashMap;
-use std::net::IpAddr;
-use std::time::{Duration, Instant};
+use std::mem;
+use std::sync::Arc;
+use std::time::Duration;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_api::{Direction, PeerRef, Protocol};
-use netenf_client::{ClientError, FlowEvent, FlowStream};
-use netenf_learn::PeerType;
-use netenf_proposals::lifecycle::peer::address_blocks;
+use netenf_analysis::recorded_traffic::{LastUses, SavedTable, Tables};
+use netenf_api::{ConnectionTableSpec, Violation};
 use netenf_proposals::waiting_counts::WaitingCounts;
-use netenf_proto::netenf::v1;
+use netenf_proto::netenf::v1::{ListCountsResponse, ObjectCounts};
 use netenf_store::Resource;
 use netenf_workflow::Level;
 
@@ -21,160 +18,101 @@ use crate::output::report_message;
 use crate::wiring::live_flows;
 
 /// How long a listing waits for the agent without `--timeout`.
-const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// The flows of one workload in one direction, each with its peer.
-type Flows<'a> = Vec<(&'a v1::Peer, &'a v1::Observation)>;
+const LISTING_WAIT: Duration = Duration::from_secs(2);
 
 impl Session {
-    /// Updates the listing of a cluster for display, or notes its age if the agent cannot be asked.
-    /// Nothing may be written afterwards.
-    pub(crate) fn add_recent_use(&mut self, global: &GlobalArgs) {
+    /// Asks the agent for what it has not stored. The tables that are read afterwards include it. If
+    /// there is no answer, a note names the `effect`.
+    pub(crate) fn ask_for_counts(
+        &mut self,
+        global: &GlobalArgs,
+        default_wait: Duration,
+        effect: &str,
+    ) {
         if self.cluster().is_none() || self.listing.objects.is_empty() {
             return;
         }
-        let flows = match read_flows(global) {
-            Ok(flows) => flows,
-            Err(cause) => {
-                return report_message(Level::Note.message(format!(
-                    "counts and times may be ten minutes behind, those of policies an hour: {cause}"
-                )));
+        let (namespace, wait) = (self.namespace.as_deref(), global.timeout_or(default_wait));
+        let cause = match live_flows::agent(global).and_then(|agent| agent.counts(namespace, wait))
+        {
+            Ok(Some(counts)) => return self.counts = counts,
+            Ok(None) => format!(
+                "the agent did not answer in {}s; wait longer with --timeout",
+                wait.as_secs()
+            ),
+            Err(error) if error.code() == Some(403) => {
+                "asking the agent needs the role flow-reader".to_owned()
             }
+            Err(error) => error.to_string(),
         };
-        self.add_waiting_counts(global);
-        let mut by_workload: HashMap<_, Flows<'_>> = HashMap::new();
-        for flow in flows.iter().filter(|flow| flow.verdict() != v1::Verdict::Deny) {
-            let Some(v1::Edge { source: Some(client), destination: Some(server), .. }) = &flow.edge
-            else {
-                continue;
-            };
-            for (direction, own, peer) in
-                [(Direction::Egress, client, server), (Direction::Ingress, server, client)]
-            {
-                if let Some(v1::Workload { namespace, kind, name }) = own.workload.clone() {
-                    by_workload
-                        .entry((direction, namespace, kind, name))
-                        .or_default()
-                        .push((peer, flow));
-                }
-            }
-        }
-        for stored in &mut self.listing.objects {
-            let object = &mut stored.object;
-            let (Some(direction), Some(target)) = (object.direction(), object.target_ref()) else {
-                continue;
-            };
-            let key = (
-                direction,
-                object.key().namespace,
-                target.workload_kind().to_owned(),
-                target.name.clone(),
-            );
-            if let Some(flows) = by_workload.get(&key) {
-                update_times(object, flows);
-            }
-        }
+        report_message(Level::Note.message(format!("{effect}: {cause}")));
     }
 
-    fn add_waiting_counts(&mut self, global: &GlobalArgs) {
-        let waiting = match live_flows::agent(global)
-            .and_then(|agent| agent.counts(global.selected_namespace()))
-        {
-            Ok(waiting) => waiting,
-            Err(cause) => {
-                return report_message(
-                    Level::Note.message(format!("counts may be ten minutes behind: {cause}")),
-                );
-            }
-        };
-        let entries = waiting.into_iter().map(|entry| {
-            (
-                (entry.namespace, entry.name, entry.learned_until),
-                WaitingCounts(entry.counts.into_iter().collect()),
-            )
-        });
-        let waiting: HashMap<_, _> = entries.collect();
+    /// Updates the listing of a cluster for display. Nothing may be written afterwards.
+    pub(crate) fn add_recent_use(&mut self, global: &GlobalArgs) {
+        self.ask_for_counts(global, LISTING_WAIT, "counts may be a day behind, and times an hour");
+        let waiting = mem::take(&mut self.counts.objects).into_iter();
+        let waiting: HashMap<_, _> =
+            waiting.map(|entry| ((entry.namespace.clone(), entry.name.clone()), entry)).collect();
+        self.available_tables();
+        let tables = self.tables.get().into_iter().flatten().flat_map(Tables::values);
+        let uses = LastUses::new(tables.flatten().flat_map(SavedTable::passed));
         for object in self.listing.objects.iter_mut().map(|stored| &mut stored.object) {
-            let of_proposal = || object.as_proposal()?.status.as_ref()?.learned_until.as_ref();
-            let until = of_proposal()
-                .or_else(|| object.as_policy()?.status.as_ref()?.learned_until.as_ref());
-            let (key, until) = (object.key(), until.map_or(0, |time| time.0.as_microsecond()));
-            let Some(counts) = waiting.get(&(key.namespace, key.name, until)) else { continue };
-            counts.add_to(&mut [], object.uncovered_mut(), None);
-            // The counts of a policy's rules end with its promotion.
-            if object.as_proposal().is_some() {
-                counts.add_to(object.evidence_mut(), &mut [], None);
+            let key = object.key();
+            if let Some(counts) = waiting.get(&(key.namespace, key.name)) {
+                add_counts(object, counts);
             }
+            update_times(object, &uses);
         }
     }
 }
 
-/// The agent's latest connections, or why they cannot be read.
-fn read_flows(global: &GlobalArgs) -> Result<Vec<v1::Observation>, String> {
-    let describe = |error: ClientError| match error.code() {
-        Some(403) => "reading the agent's latest flows needs the role flow-reader".to_owned(),
-        _ => error.to_string(),
-    };
-    let timeout = global.timeout_or(DEFAULT_TIMEOUT);
-    let request = live_flows::request(global.selected_namespace());
-    let mut stream = FlowStream::start(live_flows::agent(global).map_err(describe)?, request);
-    let (start, mut flows) = (Instant::now(), Vec::new());
-    while start.elapsed() < timeout {
-        let Some(event) = stream.next() else { return Ok(flows) };
-        if let FlowEvent::Flow(flow) = event.map_err(describe)?
-            && live_flows::is_new_connection(&flow)
+/// Adds the rows that the agent has not stored to the table of their namespace.
+pub(super) fn add_rows(tables: &mut Tables, counts: &ListCountsResponse) {
+    for entry in &counts.tables {
+        let spec =
+            ConnectionTableSpec { version: entry.version, rows: 0, data: entry.data.clone() };
+        if let (Some(Ok(table)), Ok(later)) =
+            (tables.get_mut(&entry.namespace), SavedTable::decode(&spec))
         {
-            flows.push(*flow);
+            // The agent stores a new row at once, so a person has removed those that are missing.
+            table.append(&later, &later.known_rows());
         }
     }
-    let seconds = timeout.as_secs();
-    Err(format!("the agent did not send its flows in {seconds}s; wait longer with --timeout"))
 }
 
-fn update_times(object: &mut Resource, flows: &Flows<'_>) {
+fn add_counts(object: &mut Resource, waiting: &ObjectCounts) {
+    let until = object.learned_period().1.map_or(0, |time| time.0.as_microsecond());
+    if until != waiting.learned_until {
+        return;
+    }
+    let counts = WaitingCounts(waiting.counts.iter().map(|(key, count)| (*key, *count)).collect());
+    counts.add_to(&mut [], object.uncovered_mut());
+    let Resource::Policy(policy) = object else {
+        // The counts of a policy's rules end with its promotion.
+        return counts.add_to(object.evidence_mut(), &mut []);
+    };
+    let Some(status) = &mut Arc::make_mut(policy).status else { return };
+    for repeat in
+        waiting.acknowledged.iter().flat_map(|text| serde_json::from_str::<Violation>(text))
+    {
+        let mut listed =
+            status.acknowledged_violations.iter_mut().map(|entry| &mut entry.violation);
+        if let Some(known) = listed.find(|known| known.id == repeat.id) {
+            known.count = known.count.saturating_add(repeat.count);
+            known.last_seen.0 = known.last_seen.0.max(repeat.last_seen.0);
+        }
+        status.violation_count = status.violation_count.saturating_add(repeat.count);
+    }
+}
+
+fn update_times(object: &mut Resource, uses: &LastUses<'_>) {
+    let Some(uses) = uses.of(object) else { return };
     for rule in object.evidence_mut() {
-        rule.last_seen =
-            rule.last_seen.take().max(newest((&rule.peer, rule.protocol, rule.port), flows));
+        rule.last_seen = uses.of_rule(rule).max(rule.last_seen.take());
     }
     for item in object.uncovered_mut() {
-        item.last_seen =
-            item.last_seen.take().max(newest((&item.peer, item.protocol, item.port), flows));
-    }
-}
-
-/// The time of the newest flow of an entry.
-fn newest(
-    (peer, protocol, port): (&PeerRef, Protocol, Option<u16>),
-    flows: &Flows<'_>,
-) -> Option<Time> {
-    let has_port = |edge: &v1::Edge| {
-        port.map(u32::from) == Some(edge.port) && live_flows::protocol(edge.protocol()) == protocol
-    };
-    let matching = flows
-        .iter()
-        .filter(|(seen, flow)| flow.edge.as_ref().is_some_and(has_port) && is_peer(peer, seen));
-    let seconds = matching.filter_map(|(_, flow)| Some(flow.time?.seconds)).max()?;
-    jiff::Timestamp::from_second(seconds).ok().map(Time)
-}
-
-fn is_peer(listed: &PeerRef, seen: &v1::Peer) -> bool {
-    let has_address = || {
-        let address = seen.address.parse::<IpAddr>();
-        address.is_ok_and(|address| {
-            address_blocks(listed).iter().any(|block| block.contains(&address))
-        })
-    };
-    match (PeerType::from(&listed.kind), &seen.workload) {
-        (PeerType::ApiServer, _) => seen.kind() == v1::PeerKind::KubeApiserver,
-        (PeerType::NodePort, _) => listed.service.as_ref() == Some(&seen.service),
-        (PeerType::ServiceAccount, _) => {
-            listed.identity.as_deref() == seen.identity.strip_prefix("spiffe://")
-        }
-        (PeerType::Dns, Some(workload)) => listed.namespace.as_ref() == Some(&workload.namespace),
-        (_, Some(workload)) if listed.kind.as_ref() == Some(&workload.kind) => {
-            (listed.namespace.as_ref(), listed.name.as_ref())
-                == (Some(&workload.namespace), Some(&workload.name))
-        }
-        _ => has_address(),
+        let last = uses.between(&item.peer, item.protocol, [item.port; 2]);
+        item.last_seen = last.max(item.last_seen.take());
     }
 }

@@ -69,6 +69,7 @@ impl Session {
             });
             tables.insert(object.metadata.namespace.unwrap_or_default(), table);
         }
+        super::recent_use::add_rows(&mut tables, &self.counts);
         Ok(tables)
     }
 

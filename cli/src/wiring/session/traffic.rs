@@ -117,12 +117,14 @@ impl Session {
     pub(crate) fn traffic_with(&self, index: Index) -> Result<RecordedTraffic, CommandError> {
         if let Some(store) = self.cluster() {
             let last_flow = store.connection().last_flow();
-            return Ok(RecordedTraffic::of_cluster(
+            let traffic = RecordedTraffic::of_cluster(
                 &self.listing.objects,
                 self.tables()?,
                 index,
                 last_flow,
-            ));
+            );
+            let counted_since = Some(self.counts.counted_since).filter(|since| *since > 0);
+            return Ok(RecordedTraffic { counted_since, ..traffic });
         }
         let state = self.state()?;
         self.reporter.send(state.warning().map(|text| Level::Warning.message(text)));

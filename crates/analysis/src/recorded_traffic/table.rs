@@ -26,8 +26,12 @@ const SECOND: i64 = 1_000_000_000;
 /// After this time a gap is forgotten, and an unused row may make room. A monthly job stays.
 const RETENTION: i64 = 35 * 86_400 * SECOND;
 
-/// How far the times of a stored table may be behind the flows.
-const MAX_LAG: i64 = 600 * SECOND;
+/// How far the times of a stored row may be behind the flows, in seconds. A later use is written at
+/// once like a new row, so this also holds after a kill.
+pub const MAX_LAG: i64 = 86_400;
+
+/// How far the tables of two ends usually differ.
+const USUAL_LAG: i64 = 3_600 * SECOND;
 
 /// The connections of one namespace.
 #[derive(Debug, Clone, PartialEq)]
@@ -45,10 +49,15 @@ pub struct SavedTable {
 /// Hashes of the rows of a stored table, which show whether a flow changes more than counts.
 #[derive(Debug, Clone, Default)]
 pub struct KnownRows {
-    /// The details that each has.
-    rows: HashMap<u64, u8>,
+    rows: HashMap<u64, KnownRow>,
     full: HashSet<Quota>,
-    until: Option<Timestamp>,
+}
+
+#[derive(Debug, Clone, Copy)]
+struct KnownRow {
+    details: u8,
+    /// The second of its last use.
+    last: u32,
 }
 
 // === impl SavedTable ===
@@ -87,7 +96,7 @@ impl SavedTable {
         }
     }
 
-    /// Removes the passed connections `edges`, unless they were made over ten minutes later.
+    /// Removes the passed connections `edges`, unless they were made over an hour later.
     /// Returns whether it had any.
     pub fn forget(&mut self, edges: &[ObservedEdge], now: Timestamp) -> bool {
         let mut last_uses = BTreeMap::new();
@@ -98,7 +107,7 @@ impl SavedTable {
         let before = self.rows.len();
         self.rows.retain(|_, Row { edge, is_denied }| {
             // The tables of both ends are written at different times.
-            let is_later = |last: &Option<Timestamp>| edge.last > shifted(*last, MAX_LAG);
+            let is_later = |last: &Option<Timestamp>| edge.last > shifted(*last, USUAL_LAG);
             *is_denied || last_uses.get(&connection_key(edge)).is_none_or(is_later)
         });
         let is_changed = self.rows.len() < before;
@@ -135,8 +144,8 @@ impl SavedTable {
 
     /// The hashes of its rows.
     pub fn known_rows(&self) -> KnownRows {
-        let rows = self.rows.iter().map(|(key, row)| (*key, row.details())).collect();
-        KnownRows { rows, full: Quotas::of(self.rows.values()).full(), until: self.until }
+        let rows = self.rows.iter().map(|(key, row)| (*key, KnownRow::of(row))).collect();
+        KnownRows { rows, full: Quotas::of(self.rows.values()).full() }
     }
 
     fn add_rows(&mut self, rows: BTreeMap<u64, Row>) {
@@ -200,16 +209,33 @@ impl SavedTable {
 impl KnownRows {
     /// Whether the increments only add to the counts and to the recent times of the stored rows.
     pub fn include(&self, passed: &[ObservedEdge], denied: &[ObservedEdge]) -> bool {
-        let is_stored =
-            |row: &Row| self.rows.get(&row.key()).is_some_and(|known| row.details() & !known == 0);
-        let is_folded = |row: &Row| {
-            self.full.contains(&Quota::clients_of(row))
-                && row.with_world_as_client().as_ref().is_some_and(is_stored)
-        };
         let passed = passed.iter().map(|edge| Row::new(edge, false));
-        passed.chain(denied.iter().map(|edge| Row::new(edge, true))).all(|row| {
-            row.edge.last <= shifted(self.until, MAX_LAG) && (is_stored(&row) || is_folded(&row))
-        })
+        passed.chain(denied.iter().map(|edge| Row::new(edge, true))).all(|row| self.has(&row))
+    }
+
+    /// The same for increments that were collected in a table.
+    pub fn include_table(&self, increments: &SavedTable) -> bool {
+        increments.gaps.is_empty() && increments.rows.values().all(|row| self.has(row))
+    }
+
+    fn has(&self, row: &Row) -> bool {
+        let is_stored = |row: &Row| {
+            let new = KnownRow::of(row);
+            self.rows.get(&row.key()).is_some_and(|known| {
+                new.details & !known.details == 0
+                    && i64::from(new.last) <= i64::from(known.last) + MAX_LAG
+            })
+        };
+        is_stored(row)
+            || (self.full.contains(&Quota::clients_of(row))
+                && row.with_world_as_client().as_ref().is_some_and(is_stored))
+    }
+}
+
+impl KnownRow {
+    fn of(row: &Row) -> Self {
+        let last = row.edge.last.map_or(0, |time| time.0.max(0) / SECOND);
+        Self { details: row.details(), last: last.try_into().unwrap_or(u32::MAX) }
     }
 }
 

@@ -8,8 +8,8 @@ use kube::Api;
 use kube::api::Portforwarder;
 use netenf_proto::netenf::v1::controller_client::ControllerClient;
 use netenf_proto::netenf::v1::{
-    ListCountsRequest, ListDropsRequest, ListDropsResponse, ObjectCounts, Role, StatusRequest,
-    StatusResponse,
+    ListCountsRequest, ListCountsResponse, ListDropsRequest, ListDropsResponse, Role,
+    StatusRequest, StatusResponse,
 };
 use tonic::transport::{Channel, Endpoint};
 
@@ -17,6 +17,9 @@ use super::leader::Leader;
 use crate::connection::{Connection, Options};
 use crate::error::{ClientError, root_cause};
 use crate::runtime::Runtime;
+
+/// The most bytes of the counts of all namespaces: those of a million edges fit.
+const MAX_COUNTS_SIZE: usize = 256 << 20;
 
 /// The way to the agent's gRPC service.
 #[derive(Debug, Clone)]
@@ -70,16 +73,20 @@ impl Agent {
     }
 
     /// The connections that the leader has counted and not written, in one namespace or all.
-    pub fn counts(&self, namespace: Option<&str>) -> Result<Vec<ObjectCounts>, ClientError> {
-        let request = ListCountsRequest { namespace: namespace.unwrap_or_default().to_owned() };
-        self.runtime.block_on(async {
+    /// Returns `None` if the answer takes longer than `wait`.
+    pub fn counts(
+        &self,
+        namespace: Option<&str>,
+        wait: Duration,
+    ) -> Result<Option<ListCountsResponse>, ClientError> {
+        let namespace = namespace.unwrap_or_default().to_owned();
+        let request = ListCountsRequest { namespace, with_tables: true };
+        let answer = async {
             let replica = self.connect().await?;
-            Ok(replica
-                .call(replica.client.clone().list_counts(request))
-                .await?
-                .into_inner()
-                .objects)
-        })
+            let mut client = replica.client.clone().max_decoding_message_size(MAX_COUNTS_SIZE);
+            Ok(replica.call(client.list_counts(request)).await?.into_inner())
+        };
+        self.runtime.block_on(async { tokio::time::timeout(wait, answer).await }).ok().transpose()
     }
 
     /// The connections that policies of others have dropped since the agent leads.

@@ -1,5 +1,5 @@
+use netenf_learn::Timestamp;
 use netenf_learn::proposal::{Peer, Reason, Uncovered};
-use rstest::rstest;
 
 use super::*;
 use crate::fixture::learned;
@@ -30,13 +30,11 @@ fn adds_what_was_counted_since_the_last_write() {
     after.evidence[0].count = 10;
     after.uncovered[0].count = 4;
     let counts = WaitingCounts::new(&after, &before.counts());
-    assert_eq!((counts.len(), counts.is_empty()), (3, false));
+    assert_eq!(counts.0.len(), 3);
 
     let stored = crate::render::proposal(&before, Some(Timestamp::from_seconds(200)));
     let mut status = stored.status.unwrap();
-    let text = serde_json::to_string(&counts).unwrap();
-    let counts: WaitingCounts = serde_json::from_str(&text).unwrap();
-    counts.add_to(&mut status.rules, &mut status.uncovered, None);
+    counts.add_to(&mut status.rules, &mut status.uncovered);
     let name = &after.evidence[0].peer.name;
     let count = |rule: &RuleEvidence| (rule.peer.name.as_deref() == name.as_deref(), rule.count);
     let mut found: Vec<_> = status.rules.iter().map(count).collect();
@@ -46,30 +44,20 @@ fn adds_what_was_counted_since_the_last_write() {
     assert!(WaitingCounts::new(&after, &after.counts()).is_empty());
 }
 
-#[rstest]
-#[case::new_connections(4, Some(500), 500)]
-#[case::no_new_connection(3, Some(500), 100)]
-#[case::stored_time_is_later(4, Some(50), 100)]
-#[case::time_is_unknown(4, None, 100)]
-fn added_connections_advance_the_last_use(
-    #[case] count: u64,
-    #[case] until: Option<i64>,
-    #[case] expected: i64,
-) {
-    let time = |second| api_time(Timestamp::from_seconds(second));
-    let before = fresh("db:5432", 3);
-    let mut status = render::proposal(&before, None).status.unwrap();
-    (status.rules[0].last_seen, status.uncovered[0].last_seen) = (time(100), time(100));
-    let counts = WaitingCounts::new(&fresh("db:5432", count), &before.counts());
-    counts.add_to(&mut status.rules, &mut status.uncovered, until.map(Timestamp::from_seconds));
-    assert_eq!([&status.rules[0].last_seen, &status.uncovered[0].last_seen], [&time(expected); 2]);
+#[test]
+fn a_rule_is_pruned_if_it_is_neither_stored_nor_used() {
+    let stored = render::proposal(&fresh("db:5432", 1), None).status.unwrap().rules;
+    let pruned =
+        |count| WaitingCounts::keys_of_pruned(&fresh("db:5432 cache:6379", count), &stored);
+    assert_eq!(pruned(0), [key_of_learned(&fresh("cache:6379", 1).evidence[0])]);
+    assert_eq!(pruned(1), [0; 0]);
 }
 
-/// Stored counts of an older version must find their rules.
+/// Plugins and agents of different versions must find the same rules.
 #[test]
-fn the_hashes_are_part_of_the_format() {
+fn the_hashes_are_part_of_the_protocol() {
     let counts = WaitingCounts::new(&fresh("db:5432", 1), &ConnectionCounts::default());
-    assert_eq!(serde_json::to_string(&counts).unwrap(), "[[815572283,1],[4095686523,1]]");
+    assert_eq!(*counts.0, [(815_572_283, 1), (4_095_686_523, 1)]);
 }
 
 #[test]

@@ -824,6 +824,9 @@ pub struct ListCountsRequest {
     /// Their namespace; empty for all.
     #[prost(string, tag = "1")]
     pub namespace: ::prost::alloc::string::String,
+    /// Whether the answer also has the rows of tables.
+    #[prost(bool, tag = "2")]
+    pub with_tables: bool,
 }
 /// The counts of the last flush.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -831,6 +834,26 @@ pub struct ListCountsResponse {
     /// The objects that lack some.
     #[prost(message, repeated, tag = "1")]
     pub objects: ::prost::alloc::vec::Vec<ObjectCounts>,
+    /// The tables that lack some. A namespace may have two entries, the earlier one first.
+    #[prost(message, repeated, tag = "2")]
+    pub tables: ::prost::alloc::vec::Vec<TableCounts>,
+    /// From this time on, in Unix seconds, the stored tables and `tables` have every connection. An
+    /// earlier leader may have lost counts before it. 0 if no flow was learned.
+    #[prost(int64, tag = "3")]
+    pub counted_since: i64,
+}
+/// The connections that a ConnectionTable lacks.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TableCounts {
+    /// The namespace of the table.
+    #[prost(string, tag = "1")]
+    pub namespace: ::prost::alloc::string::String,
+    /// As in the spec of a ConnectionTable.
+    #[prost(int32, tag = "2")]
+    pub version: i32,
+    /// As in the spec of a ConnectionTable.
+    #[prost(string, tag = "3")]
+    pub data: ::prost::alloc::string::String,
 }
 /// The connections that the status of a proposal or policy lacks.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -847,6 +870,9 @@ pub struct ObjectCounts {
     /// The numbers of connections, by a hash of the rule or uncovered item.
     #[prost(btree_map = "uint32, uint64", tag = "4")]
     pub counts: ::prost::alloc::collections::BTreeMap<u32, u64>,
+    /// The repeats of acknowledged violations, each as the JSON of a violation.
+    #[prost(string, repeated, tag = "5")]
+    pub acknowledged: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
 }
 /// Asks for the drops of all namespaces.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

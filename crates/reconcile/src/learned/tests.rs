@@ -99,7 +99,22 @@ fn records_violations_in_the_status() {
     let [Step::ReplaceStatus(Resource::Policy(written))] = &*steps else { unreachable!() };
     assert_eq!((change, &written.spec), (LearnedChange::Rules, &policy.spec));
     assert_eq!(written.status.as_ref().unwrap().violations.len(), number);
-    let again = LearnedInput { policy: Some(written), ..state };
+    let again = LearnedInput { policy: Some(written), ..state.clone() };
+    assert_eq!(reconcile_learned(&again).0, LearnedChange::Rules, "they are undecided");
+
+    let mut decided = WorkloadNetworkPolicy::clone(written);
+    let status = decided.status.as_mut().unwrap();
+    status.active_violation_count = 0;
+    for violation in std::mem::take(&mut status.violations) {
+        status.acknowledged_violations.push(netenf_api::AcknowledgedViolation {
+            violation,
+            reason: "on purpose".to_owned(),
+            acknowledged_at: crate::sample::now(),
+            acknowledged_by: None,
+            previous_mode: None,
+        });
+    }
+    let again = LearnedInput { policy: Some(&decided), ..state };
     assert_eq!(reconcile_learned(&again).0, LearnedChange::Counts);
 }
 

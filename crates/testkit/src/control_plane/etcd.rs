@@ -58,17 +58,29 @@ impl Etcd {
         self.call("/v3/kv/compaction", &compaction).map(drop)
     }
 
+    /// The number of all writes so far, and the bytes of their keys and values.
+    pub(super) fn written(&self) -> anyhow::Result<[f64; 2]> {
+        let metrics = self.request("GET /metrics", "")?;
+        let value = |name: &str| {
+            let text = metrics.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
+            anyhow::Ok(text.with_context(|| format!("etcd has no metric {name}"))?.parse()?)
+        };
+        Ok([value("etcd_mvcc_put_total")?, value("etcd_debugging_mvcc_total_put_size_in_bytes")?])
+    }
+
     fn call(&self, path: &str, request: &Value) -> anyhow::Result<Value> {
+        Ok(serde_json::from_str(&self.request(&format!("POST {path}"), &request.to_string())?)?)
+    }
+
+    fn request(&self, path: &str, body: &str) -> anyhow::Result<String> {
         let mut stream = TcpStream::connect(("127.0.0.1", self.port))?;
-        let body = request.to_string();
         // With HTTP/1.0, the answer is not split into chunks.
-        let request =
-            format!("POST {path} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
+        let request = format!("{path} HTTP/1.0\r\nContent-Length: {}\r\n\r\n{body}", body.len());
         stream.write_all(request.as_bytes())?;
         let mut answer = String::new();
         stream.read_to_string(&mut answer)?;
         let (head, body) = answer.split_once("\r\n\r\n").unwrap_or_default();
         ensure!(head.starts_with("HTTP/1.0 200"), "etcd refuses {path}: {answer}");
-        Ok(serde_json::from_str(body)?)
+        Ok(body.to_owned())
     }
 }

@@ -24,6 +24,7 @@ pub struct Monitor {
     by_name: Arc<[usize]>,
     /// The state of the index that `compiled` has.
     revision: Revision,
+    compilations: u64,
     pub(super) compiled: Arc<CompiledPolicies>,
 }
 
@@ -82,7 +83,7 @@ impl Monitor {
         drop(index);
         match changes {
             Ok(changes) => self.apply(changes),
-            Err(all) => self.compiled = Arc::new(CompiledPolicies::new(Engine::of_policies(all))),
+            Err(all) => self.set_engine(Engine::of_policies(all)),
         }
         let mut by_name: Vec<usize> = (0..monitored.len()).collect();
         by_name.sort_by_key(|position| monitored[*position].model.object.key());
@@ -106,7 +107,17 @@ impl Monitor {
             }
         }
         engine.compile();
+        self.set_engine(engine);
+    }
+
+    fn set_engine(&mut self, engine: Engine) {
         self.compiled = Arc::new(CompiledPolicies::new(engine));
+        self.compilations += 1;
+    }
+
+    /// A number that grows whenever a policy has changed.
+    pub fn compilations(&self) -> u64 {
+        self.compilations
     }
 
     /// The monitored policies.

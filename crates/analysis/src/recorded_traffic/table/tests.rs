@@ -108,6 +108,15 @@ fn a_new_detail_of_a_known_row_does_not_wait(#[case] remove_detail: fn(&mut Obse
     assert!(table.known_rows().include(&[plain, detailed].concat(), &[]));
 }
 
+#[rstest]
+#[case::within_a_day(MAX_LAG, true)]
+#[case::after_a_day(MAX_LAG + 1, false)]
+fn only_a_recent_use_of_a_known_row_waits(#[case] later: i64, #[case] waits: bool) {
+    let busy = call("web", "db", 1, MAX_LAG);
+    let known = table([call("job", "db", 1, 0), busy]).known_rows();
+    assert_eq!(known.include(&[call("job", "db", 1, later)], &[]), waits);
+}
+
 #[test]
 fn a_scan_is_a_gap_and_displaces_nothing() {
     let mut table = table([call("backup", "db", 5432, 0)]);
