@@ -100,6 +100,8 @@ fn a_reviewer_decides_neither_a_rollback_nor_the_evidence() {
     plugin("promoter", "demote protected").ends(0, &[]);
     cluster.kubectl(r#"-n=shop patch wnp/protected --type=merge -p={"spec":{"mode":"protect"}}"#);
     let mut revision = cluster.get("-n=shop wnpr/protected-1");
+    let history = plugin("promoter", "history protected -o json").ends(0, &[]);
+    revision["spec"] = history.parse::<Value>().unwrap()["items"][0]["revision"].take();
     revision["spec"]["object"]["spec"]["kubernetes"]["ingress"] = json!([{}]);
     revision["metadata"] = json!({"namespace": "shop", "labels": revision["metadata"]["labels"]});
     let record = |revision: &Value, number: u64, author: &str, dry_run: &str| {

@@ -5,6 +5,7 @@ mod counts;
 mod failure;
 mod namespace;
 mod parity;
+mod revisions;
 mod table;
 mod user;
 mod watch;

@@ -105,6 +105,7 @@ impl Store for ClusterStore {
             }
             applied.written.push((key, version));
         }
+        history::limit::enforce(&self.connection, &mut applied);
         Ok(applied)
     }
 

@@ -55,4 +55,10 @@ fn time_limits_hold_and_revisions_can_be_restored(
     let mut specs = revisions.map(|item| &item["revision"]["object"]["spec"]);
     let monitored = specs.rfind(|spec| spec["mode"] == "monitor").unwrap();
     assert_eq!(policy(WAITING)["spec"], *monitored);
+
+    let history = run(&mut plugin(&format!("history {WAITING} -o json"))).unwrap();
+    let mixed: Value = history.parse().unwrap();
+    let items = mixed["items"].as_array().unwrap();
+    assert_eq!(items[0], new["items"][0], "plain revisions are listed beside compressed ones");
+    assert_eq!(items.last().unwrap()["revision"]["verb"], "rollback");
 }

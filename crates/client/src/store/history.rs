@@ -11,7 +11,6 @@ use netenf_proposals::lifecycle;
 use netenf_store::{
     Applied, Diagnostic, History, NewRevision, Resource, ResourceKind, Revision, Severity, Verb,
 };
-use serde::Deserialize as _;
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -19,6 +18,14 @@ use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::list::Collection;
 use crate::resource::send;
+
+mod encoding;
+pub(super) mod limit;
+
+const RESOURCE: &str = "workloadnetworkpolicyrevisions";
+
+/// Label on a revision: a hash of its object's spec, which shows what a rollback would return to.
+const SPEC_LABEL: &str = "networkenforcer.kubewarden.io/spec";
 
 /// The number of revisions that are kept for each name, as for a Deployment.
 const KEPT: usize = 10;
@@ -87,7 +94,7 @@ fn list(
     };
     let mut history = Vec::new();
     for item in list["items"].as_array().into_iter().flatten() {
-        match Revision::deserialize(&item["spec"]) {
+        match encoding::decode(&item["spec"]) {
             // A revision of another object must not be restored or deleted as one of this.
             Ok(revision) if !is_own(&revision) => {}
             Ok(revision) => history.push(StoredRevision::new(&item["metadata"], revision)),
@@ -160,19 +167,21 @@ fn create(
 ) -> Result<StoredRevision, ClientError> {
     let key = record.object.key();
     let mut revision = record.clone().numbered(last + 1);
-    let mut labels = json!({HISTORY_LABEL: hash(&key.name)});
+    let spec = hash(&json!(record.object)["spec"].to_string());
+    let mut labels = json!({HISTORY_LABEL: hash(&key.name), SPEC_LABEL: spec});
     loop {
         // If all names are taken, somebody has created them for that purpose.
         let metadata = if revision.number <= last + ATTEMPTS {
             json!({"name": object_name(&revision), "labels": labels})
         } else {
-            json!({"generateName": format!("{}-", hash(&key.name)), "labels": labels})
+            let prefix = format!("{}-{}-", hash(&key.name), revision.number);
+            json!({"generateName": prefix, "labels": labels})
         };
         let document = json!({
             "apiVersion": format!("{GROUP}/{VERSION}"),
             "kind": "WorkloadNetworkPolicyRevision",
             "metadata": metadata,
-            "spec": revision,
+            "spec": encoding::encode(&revision),
         });
         let body = document.to_string().into_bytes();
         let request = requests(&key.namespace).create(&PostParams::default(), body);
@@ -200,7 +209,7 @@ fn delete(connection: &Connection, namespace: &str, name: &str) -> Result<(), Cl
 }
 
 fn requests(namespace: &str) -> Request {
-    Collection::ours("workloadnetworkpolicyrevisions", Some(namespace)).requests
+    Collection::ours(RESOURCE, Some(namespace)).requests
 }
 
 /// Names have at most 253 characters, and the number needs up to 21.
