@@ -120,7 +120,7 @@ check: toolchain ## Before a commit: `make lint` and `make test`
 test: toolchain ## Unit, property, snapshot and command-line tests: Rust and gcc are enough
 	@tests/run.sh unit cli
 
-test-all: test test-rest ## Everything that CI runs; needs Go, micromamba, root and ../shared, and installs packages
+test-all: test test-rest ## Everything that CI runs; needs Go, micromamba and root, installs packages, and names what it leaves out
 
 test-rest: deps
 	@tests/run.sh --continue lint extra fuzz interop cluster kernel e2e

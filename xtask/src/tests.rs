@@ -22,6 +22,7 @@ test result: FAILED. 5 passed; 1 failed; 1 ignored; 0 measured; 0 filtered out
     awk.current_dir(super::root()).args(["-f", "tests/count.awk", "reasons=1"]).arg(log.path());
     assert_eq!(
         run(&mut awk).unwrap(),
-        "   2 skipped: needs root\n   1 skipped: needs tmux\n3 passed, 1 failed, 3 skipped\n"
+        "left out: b::c: needs root\nleft out: d: needs root\n   \
+         2 skipped: needs root\n   1 skipped: needs tmux\n3 passed, 1 failed, 3 skipped\n"
     );
 }

@@ -1,5 +1,8 @@
 //! Drops by policies of others are rows of `violations` and findings of `audit`, without a folder.
 
+use std::fs::File;
+
+use flate2::read::GzDecoder;
 use rstest::rstest;
 use serde_json::{Value, json};
 
@@ -193,31 +196,20 @@ fn lists_what_real_sources_would_drop(#[case] file: &str, #[case] end: &str) {
     assert!(rows.iter().any(|(_, row)| row.contains(end)), "{rows:#?}");
 }
 
-fn with_report(name: &str) -> Option<Environment> {
-    let environment = Environment::new();
-    for entry in netenf_testkit::shared()?.join("reports").join(name).read_dir().unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_file() {
-            std::fs::copy(&path, environment.path(".").join(path.file_name().unwrap())).unwrap();
-        }
-    }
-    Some(environment)
-}
-
 #[rstest]
-#[case::cilium("cilium", "denied.jsonl --cluster-state protect.yaml", "state.yaml", (20, 19))]
-#[case::calico("calico", "goldmane-protect.jsonl", "protect-state.json", (10, 8))]
-#[case::istio("istio", "default-ztunnel.log", "default-state.json", (34, 25))]
-#[ignore = "needs ../shared; `make test-all` runs it"]
+#[case::cilium("cilium", "denied.gz --cluster-state policies.gz", "state.gz", (20, 19))]
+#[case::calico("calico", "protect-flows.gz", "protect-state.gz", (10, 8))]
+#[case::istio("istio", "protect-flows.gz", "protect-state.gz", (34, 25))]
 fn real_drops_are_rows_and_findings(
-    #[case] report: &str,
+    #[case] network: &str,
     #[case] input: &str,
     #[case] state: &str,
     #[case] expected: (usize, usize),
 ) {
-    let Some(environment) = with_report(report) else { return };
+    let environment = Environment::with_testdata(&format!("real/{network}"));
+    let text = GzDecoder::new(File::open(environment.path(state)).unwrap());
     // Without their owners, the policies that netenf wrote there count as written by hand.
-    if let Ok(mut list) = environment.read(state).parse::<Value>() {
+    if let Ok(mut list) = serde_json::from_reader::<_, Value>(text) {
         let objects = list["items"].as_array_mut().unwrap().iter_mut();
         for policy in objects.filter(|object| object["kind"].as_str().unwrap().ends_with("Policy"))
         {
@@ -234,11 +226,9 @@ fn real_drops_are_rows_and_findings(
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn a_rule_for_nodes_allows_the_declared_address_of_a_node() {
-    let Some(environment) = with_report("cilium") else { return };
-    let findings =
-        findings(&environment, "--cluster-state state.yaml --cluster-state protect.yaml");
+    let environment = Environment::with_testdata("real/cilium");
+    let findings = findings(&environment, "--cluster-state state.gz --cluster-state policies.gz");
     assert!(
         !findings.is_empty() && !json!(findings).to_string().contains("10250"),
         "{findings:#?}"

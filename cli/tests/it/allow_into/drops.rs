@@ -8,16 +8,6 @@ use super::{API, allow, changed_lines, deployment, policy, shop};
 use crate::environment::Environment;
 use crate::recording::denied_connection;
 
-/// A folder with the files of a case of `../shared`.
-fn with_case(name: &str) -> Option<Environment> {
-    let (environment, folder) =
-        (Environment::new(), netenf_testkit::shared()?.join("reports").join(name));
-    for (name, content) in environment.files(folder.to_str().unwrap()) {
-        environment.write(&name, content);
-    }
-    Some(environment)
-}
-
 fn dropped(server: &'static str, address: &'static str, pod: &'static str) -> String {
     let line = denied_connection(
         ("web-7d9f8b6c5-abcde", "10.244.1.10", "web"),
@@ -80,9 +70,9 @@ fn the_list_says_what_it_does_not_cover() {
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
+#[ignore = "needs kubectl and Helm; `make test-all` runs it"]
 fn eight_real_drops_are_mended_in_the_policies_of_their_workloads() {
-    let Some(environment) = with_case("cilium-3") else { return };
+    let environment = Environment::with_testdata("real/cilium-tickets");
     let flags = "--input-file drops.jsonl --cluster-state cluster.yaml";
     let ids = ids(&environment.run_ok(&format!("violations {flags} --cluster-state open.yaml")));
     let audit = run_with_renderers(
@@ -126,15 +116,14 @@ fn eight_real_drops_are_mended_in_the_policies_of_their_workloads() {
 #[case::node_port("c5e265c35", 0, "10.244.84.128/32")]
 #[case::node_port_by_network("c5e265c35 --cidr 203.0.113.0/24", 0, "10.244.247.0/32")]
 #[case::node_port_by_name("--from 203.0.113.7 --to svc/front:80", 0, "10.244.247.0/32")]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn real_drops_of_calico_get_their_rules(
     #[case] words: &str,
     #[case] code: i32,
     #[case] expected: &str,
 ) {
-    let Some(environment) = with_case("calico-3") else { return };
+    let environment = Environment::with_testdata("real/calico-wiki");
     let run = environment.run(&format!(
-        "allow {words} --into deploy -n wiki --cluster-state wiki.json --input-file staged.jsonl"
+        "allow {words} --into deploy -n wiki --cluster-state state.gz --input-file staged.jsonl"
     ));
     assert!(
         run.code == code && run.stdout.contains(expected) && !run.stdout.contains("unknown"),
@@ -145,9 +134,8 @@ fn real_drops_of_calico_get_their_rules(
 #[rstest]
 #[case("gateway", "[host, remote-node, ingress]")]
 #[case("refused-name", "dns: [{matchName: pay.example.com}, {matchName: login.example.com}]")]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn drops_of_ciliums_proxies_get_their_rules(#[case] case: &str, #[case] expected: &str) {
-    let Some(environment) = with_case(&format!("repositories-3/{case}")) else { return };
+    let environment = Environment::with_testdata(&format!("allow/{case}"));
     // Resolvers also try the domains of their search list.
     let names = [
         "login.example.com",
@@ -169,9 +157,8 @@ fn drops_of_ciliums_proxies_get_their_rules(#[case] case: &str, #[case] expected
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn a_pod_that_cilium_does_not_manage_gets_no_rule() {
-    let Some(environment) = with_case("repositories-3/gateway") else { return };
+    let environment = Environment::with_testdata("allow/gateway");
     let flow = environment.read("drop.jsonl").replace("reserved:ingress", "reserved:unmanaged");
     environment.write("drop.jsonl", flow.replace(r#""identity":8"#, r#""identity":3"#));
     let (flags, files) =
@@ -195,9 +182,9 @@ fn a_pod_that_cilium_does_not_manage_gets_no_rule() {
     "shop/deploy/web --to shop/deploy/api:8080 --environment prod",
     "--into repo/shop/base --cluster-state repo"
 )]
-#[ignore = "needs ../shared; `make test-all` runs it"]
+#[ignore = "needs kubectl and Helm; `make test-all` runs it"]
 fn a_repository_alone_is_enough(#[case] case: &str, #[case] ends: &str, #[case] expected: &str) {
-    let Some(environment) = with_case(&format!("repositories-3/{case}")) else { return };
+    let environment = Environment::with_testdata(&format!("allow/{case}"));
     let run = run_with_renderers(
         &environment,
         &format!("allow --from {ends} --into repo --cluster-state repo"),

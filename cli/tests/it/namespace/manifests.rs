@@ -114,18 +114,8 @@ fn the_rules_of_a_hook_are_applied_before_it(
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn a_repository_alone_is_enough_for_a_new_hook() {
-    let environment = Environment::new();
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let source = shared.join("reports/gitops/shop");
-    for name in [
-        "app.yaml",
-        "policies/shop/new-workloads-egress.policy.yaml",
-        "policies/shop/new-workloads-ingress.policy.yaml",
-    ] {
-        environment.write(&format!("shop/{name}"), std::fs::read(source.join(name)).unwrap());
-    }
+    let environment = Environment::with_testdata("allow/new-hook");
     environment.run_ok("allow --from job/migrate --to deployment/db:6379 -n shop --into shop");
     let copy = environment.read("shop/policies/shop/job-migrate-egress-hook.policy.yaml");
     assert!(["PreSync", "port: 53", "port: 6379"].iter().all(|part| copy.contains(part)), "{copy}");

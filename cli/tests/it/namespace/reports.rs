@@ -5,29 +5,19 @@ use serde_json::Value;
 
 use super::{Environment, MONITOR, PROTECT, run_printed, undecided};
 
-const LEARN: &str = "learn --cluster-state state.json --dir policies --input-file";
-
-fn with_report(name: &str) -> Option<Environment> {
-    let environment = Environment::new();
-    for entry in netenf_testkit::shared()?.join("reports").join(name).read_dir().unwrap() {
-        let entry = entry.unwrap();
-        std::fs::copy(entry.path(), environment.path(".").join(entry.file_name())).unwrap();
-    }
-    Some(environment)
-}
+const LEARN: &str = "learn --cluster-state state.gz --dir policies --input-file";
 
 /// The shop on Calico in monitor mode.
-fn on_calico() -> Option<Environment> {
-    let environment = with_report("calico-2")?;
-    environment.run_ok(&format!("{LEARN} learn.jsonl"));
+fn on_calico() -> Environment {
+    let environment = Environment::with_testdata("real/calico-vxlan");
+    environment.run_ok(&format!("{LEARN} flows.gz"));
     environment.run_ok(MONITOR);
-    Some(environment)
+    environment
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn a_deleted_pod_is_no_outside_server() {
-    let Some(environment) = with_report("cilium-2") else { return };
+    let environment = Environment::with_testdata("real/cilium-shop");
     environment.run_ok("derive -f shop.yaml --enforcer cilium --dir policies");
     environment.run_ok("promote --all -A --dir policies");
     let run = environment.run(
@@ -37,27 +27,24 @@ fn a_deleted_pod_is_no_outside_server() {
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn incomplete_policies_are_not_to_be_applied() {
-    let Some(environment) = with_report("cilium-2") else { return };
+    let environment = Environment::with_testdata("real/cilium-shop");
     let run = environment.run("derive -f shop.yaml --scope application --enforcer cilium");
     let (_, after) = run.stderr.split_once("incomplete: ").unwrap();
     assert!(after.contains("next: ") && !after.contains("apply"), "{run}");
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn an_attempt_that_another_node_denied_earns_no_rule() {
-    let Some(environment) = with_report("calico-2") else { return };
-    let output = environment.run_ok(&format!("{LEARN} denied-across-nodes.jsonl -o json"));
+    let environment = Environment::with_testdata("real/calico-vxlan");
+    let output = environment.run_ok(&format!("{LEARN} across-nodes.gz -o json"));
     let funnel: Value = output.parse().unwrap();
     assert_eq!([&funnel["received"], &funnel["learned"], &funnel["uncovered"]], [33, 0, 0]);
 }
 
 #[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn a_hidden_address_and_the_peer_that_is_declared_there_are_one_question() {
-    let Some(environment) = on_calico() else { return };
+    let environment = on_calico();
     let rows = undecided(&environment, PROTECT);
     let ends: Vec<_> = rows
         .iter()
@@ -75,17 +62,16 @@ fn a_hidden_address_and_the_peer_that_is_declared_there_are_one_question() {
 }
 
 #[rstest]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn the_printed_commands_keep_what_is_needed_and_a_stranger_ends_no_trial(
     #[values("allow", "ack")] decision: &str,
 ) {
-    let Some(environment) = on_calico() else { return };
+    let environment = on_calico();
     for row in undecided(&environment, PROTECT) {
         run_printed(&environment, &row[decision]);
     }
     environment.run_ok(&format!("{PROTECT} --min-window 30s --quiet-period 0s"));
     let check = |from: &str, to: &str| {
-        let flags = "-n shop --cluster-state state.json --dir policies";
+        let flags = "-n shop --cluster-state state.gz --dir policies";
         environment.run(&format!("check --from {from} --to {to} {flags}")).code == 0
     };
     // Pods see the address of the tunnel of another node.
@@ -98,7 +84,7 @@ fn the_printed_commands_keep_what_is_needed_and_a_stranger_ends_no_trial(
     }
     assert!(!check("deploy/api", "198.51.100.11:443") && !check("10.1.2.3", "deploy/api:9090"));
     let listed = environment.run_ok(
-        "violations -n shop --input-file denied-stranger.jsonl --cluster-state state.json --dir policies --acknowledged",
+        "violations -n shop --input-file denied.gz --cluster-state state.gz --dir policies --acknowledged",
     );
     assert!(listed.contains("no-rule") && !listed.contains("unexpected"), "{listed}");
 }

@@ -129,14 +129,6 @@ fn decodes_goldmane() {
 
 #[test]
 #[ignore = "needs ../shared; `make test-all` runs it"]
-fn both_goldmane_recordings_are_equal() {
-    let Some(shared) = netenf_testkit::shared() else { return };
-    let text = std::fs::read_to_string(shared.join("corpora/flows/goldmane.jsonl")).unwrap();
-    assert_eq!(text.lines().collect::<Vec<_>>(), lines("goldmane.jsonl"));
-}
-
-#[test]
-#[ignore = "needs ../shared; `make test-all` runs it"]
 fn decodes_ztunnel_with_and_without_container_prefix() {
     let Some(shared) = netenf_testkit::shared() else { return };
     let folder = shared.join("corpora/flows");
