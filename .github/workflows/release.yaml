@@ -1,9 +1,11 @@
 # Publishes the tag vVERSION in the releases and packages of the repository that runs this workflow.
+# Started by hand, it tests and builds the same files, and publishes nothing.
 name: Release
 
 on:
   push:
     tags: ["v*"]
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -25,7 +27,7 @@ jobs:
       - id: names
         run: |
           version=$(make version)
-          if [[ $GITHUB_REF_NAME != "v$version" ]]; then
+          if [[ $GITHUB_EVENT_NAME == push && $GITHUB_REF_NAME != "v$version" ]]; then
             echo "error: Cargo.toml has the version $version; name the tag v$version" >&2
             exit 1
           fi
@@ -42,7 +44,7 @@ jobs:
     timeout-minutes: 120
     env:
       DIST_IMAGE: ${{ needs.names.outputs.packages }}/netenf-agent
-      DIST_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
+      DIST_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/v${{ needs.names.outputs.version }}
     steps:
       - uses: actions/checkout@v6
         with:
@@ -51,6 +53,8 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+          # Test peers need a later patch release than the runner may have.
+          check-latest: true
           cache: false
       - run: make dist chart
       - uses: actions/upload-artifact@v6
@@ -86,6 +90,7 @@ jobs:
           if-no-files-found: error
 
   publish:
+    if: github.event_name == 'push'
     needs: [names, test, plugin, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 15

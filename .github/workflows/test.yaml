@@ -38,6 +38,8 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+          # Test peers need a later patch release than the runner may have.
+          check-latest: true
           cache: false
       - uses: mamba-org/setup-micromamba@v2
       - uses: Swatinem/rust-cache@v2
@@ -54,6 +56,8 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
+          # Test peers need a later patch release than the runner may have.
+          check-latest: true
           cache: false
       - uses: mamba-org/setup-micromamba@v2
       - uses: Swatinem/rust-cache@v2
