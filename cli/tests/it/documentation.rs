@@ -2,7 +2,6 @@
 
 use std::fmt::Write as _;
 
-use rstest::rstest;
 use serde_json::Value;
 
 use crate::environment::{Environment, repository};
@@ -16,7 +15,6 @@ fn with_real_output(page: &str) -> String {
     let environment = Environment::of_whole_demo();
     let mut result = String::new();
     let mut is_console = false;
-    let folder = if page.contains("NETENF_DIR") { "policies" } else { "" };
     for line in page.lines() {
         if line.starts_with("```") {
             is_console = line == "```console";
@@ -24,7 +22,8 @@ fn with_real_output(page: &str) -> String {
         if !is_console || line == "```console" {
             let _ = writeln!(result, "{line}");
         } else if let Some(command) = line.strip_prefix("$ ") {
-            let _ = write!(result, "{line}\n{}", terminal_output(&environment, command, folder));
+            let _ =
+                write!(result, "{line}\n{}", terminal_output(&environment, command, "policies"));
         }
     }
     result
@@ -32,26 +31,22 @@ fn with_real_output(page: &str) -> String {
 
 /// Standard output and error of a command, in the order in which a terminal shows them.
 fn terminal_output(environment: &Environment, command: &str, folder: &str) -> String {
-    let silenced = command.strip_suffix(" >/dev/null");
     let arguments: Vec<&str> =
-        silenced.unwrap_or(command).strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
+        command.strip_prefix("kubectl netenf ").unwrap().split(' ').collect();
     let file = std::fs::File::create(environment.path("../terminal")).unwrap();
     let mut process = environment.command(&arguments);
     process.env("NETENF_DIR", folder).stdout(file.try_clone().unwrap()).stderr(file);
-    if silenced.is_some() {
-        process.stdout(std::process::Stdio::null());
-    }
     let code = process.status().unwrap().code();
     let output = environment.read("../terminal");
     assert!(matches!(code, Some(0 | 1)), "{command}\n{output}");
     output
 }
 
-#[rstest]
-fn console_blocks_show_the_real_output(#[values("README.md", "docs/tutorial.md")] name: &str) {
-    let path = repository().join(name);
+#[test]
+fn the_tutorial_shows_the_real_output() {
+    let path = repository().join("docs/tutorial.md");
     let page = std::fs::read_to_string(&path).unwrap();
-    assert!(page.contains("```console\n$ "), "{name} has no commands");
+    assert!(page.contains("```console\n$ "), "the page has no commands");
     let expected = with_real_output(&page);
     assert!(
         !expected.contains("\nwarning:") && !expected.contains("PREFLIGHT  warn"),
@@ -61,6 +56,35 @@ fn console_blocks_show_the_real_output(#[values("README.md", "docs/tutorial.md")
         return std::fs::write(path, expected).unwrap();
     }
     assert!(page == expected, "run this test with UPDATE_EXPECTED=1 to write:\n{expected}");
+}
+
+/// The README's commands are for a cluster, for which the demo's files stand in.
+#[test]
+fn the_readme_shows_lines_of_the_real_output() {
+    const OWN: &str = "--cluster-state state.yaml --cluster-state deploy";
+    let environment = Environment::of_whole_demo();
+    environment
+        .run_ok("learn -n shop --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    let page = std::fs::read_to_string(repository().join("README.md")).unwrap();
+    let blocks = page.split("```console").skip(1).map(|rest| rest.split("```").next().unwrap());
+    let steps: Vec<&str> = blocks.flat_map(|block| block.split("\n$ ").skip(1)).collect();
+    assert!(steps.len() > 5, "{steps:?}");
+    for step in steps {
+        let mut shown = step.lines();
+        let command = shown.next().unwrap();
+        let (flags, folder) = if command.contains(" audit ") {
+            (format!(" {OWN} --input-file flows.jsonl"), "")
+        } else if command.contains(" violations ") || command.contains(" --into ") {
+            (format!(" {OWN} --input-file dropped.jsonl"), "")
+        } else {
+            (String::new(), "policies")
+        };
+        let output = terminal_output(&environment, &format!("{command}{flags}"), folder);
+        let mut real = output.lines();
+        for line in shown {
+            assert!(real.any(|printed| printed == line), "{command} lacks {line:?}:\n{output}");
+        }
+    }
 }
 
 /// The path of the first field that `shown` has and `real` lacks.

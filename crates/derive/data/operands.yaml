@@ -1,4 +1,18 @@
-# What operators do for their custom resources with their usual defaults. docs/reference/derive.md explains the fields.
+# What operators do for their custom resources with their usual defaults. The fields of an OperandTable:
+#
+# - `when`: fields that must have one of the listed values.
+# - `refersTo`: the `kind` of an object that it must name in a `field` or an `annotation`, and under `with` a field
+#   that this object must have.
+# - `operator.labels`, `operator.dials`: the operator's pods, and the fields with addresses that it connects to.
+# - `role`, `onlyWith`: the name of one of several groups of pods, and a field without which it does not exist.
+# - `labels`; `otherLabels`, `labelsFrom`: the labels that select the pods; more labels, and fields with more.
+#   `{name}` and `{namespace}` are those of the object.
+# - `ports`, `containersFrom`, `services`: named ports, a field with more containers, and the Services that the
+#   operator creates.
+# - `connectsTo`, `fromOperator`, `toOperator`: ports between roles, and with the operator.
+# - `to`, `from`, `exposedPortsFrom`: peers as in an intent, and entries whose `port` is open to the world.
+# - `dials`, `dialsServices`, `readsSecrets`, `serviceAccountFrom`: fields with addresses, with references to
+#   Services and to keys of Secrets, and with the ServiceAccount. `[]` stands for each item of a list.
 kinds:
 - group: monitoring.coreos.com
   kind: Prometheus

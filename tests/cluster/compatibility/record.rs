@@ -1,6 +1,6 @@
 //! Records what the agent of a release writes to a cluster, for `tests/compat`.
 //!
-//! docs/testing.md says how to run it. The agent and its custom resource definitions are those of
+//! tests/README.md says how to run it. The agent and its custom resource definitions are those of
 //! the release; the flows are the same for all releases.
 
 use std::fs;
