@@ -26,7 +26,7 @@ DIST_URL ?= file://$(CURDIR)/target/dist
 # Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
 DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-cluster test-image fuzz generate bench-tools bench bench-agent bench-review bench-cluster bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-review test-cluster test-image fuzz generate bench-tools bench bench-agent bench-review bench-cluster bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -158,7 +158,11 @@ test-on-argocd: deps ## The whole path through Git with a real Argo CD, as root;
 	$(CARGO) build --locked $(ALL) --bins --test e2e
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored --nocapture argocd::
 
-test-scale: toolchain ## Protecting 200 workloads beside 20, and learning a million addresses; not part of `make test-all`
+test-review: deps ## The review takes a namespace from open to confirmed on a local cluster, as root; not part of `make test-all`
+	$(CARGO) build --locked $(ALL) --bins --test e2e
+	CI=1 $(CARGO) test --locked $(ALL) --bins --test e2e -- --ignored --nocapture review::
+
+test-scale: toolchain ## Protecting 200 workloads beside 20, learning a million addresses, and the review of 200 namespaces; not part of `make test-all`
 	$(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture --test-threads=1 ::scale::
 
 test-simulation: toolchain ## 10,000 simulated lives of a namespace, or LIVES; not part of `make test-all`

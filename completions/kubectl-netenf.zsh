@@ -645,7 +645,9 @@ never\:"Never"))' \
 ;;
 (review)
 _arguments "${_arguments_options[@]}" : \
-'--filter=[Show only proposals and policies that match, as the key / does]:FILTER:_default' \
+'--min-window=[Minimum recorded time for protect mode]:TIME:_default' \
+'--quiet-period=[Time without new rules that protect mode requires]:TIME:_default' \
+'--filter=[Start with the proposals and policies that match, as the key / selects them]:FILTER:_default' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -689,6 +691,7 @@ never\:"Never"))' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
+'::target -- Start with the connections of this namespace:_default' \
 && ret=0
 ;;
 (allow)
@@ -1228,6 +1231,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '()--all[All violations, or all that match --from and --to]' \
 '(--reason)--undo[Remove the acknowledgement]' \
+'(--all -l --selector --undo)--remove-rules[Also remove the rules that allow the connections, at both ends]' \
 '-y[Do not ask for confirmation; required for --all without a terminal]' \
 '--yes[Do not ask for confirmation; required for --all without a terminal]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -2361,7 +2365,7 @@ _kubectl-netenf_commands() {
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
-'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
+'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
@@ -2377,7 +2381,7 @@ _kubectl-netenf_commands() {
 'check:Check whether policies allow a connection, and show which rules decide' \
 'explain:Explain which connections policies allow' \
 'flows:Show the flows of a cluster or a recording' \
-'status:Show how many flows were received, learned, skipped and lost' \
+'status:Show where each namespace stands, and how many flows were learned, skipped and lost' \
 'install:Install or upgrade the agent in the cluster' \
 'uninstall:Remove the agent from the cluster' \
 'completion:Set up completion for kubectl, or print a script for a shell' \
@@ -2482,7 +2486,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
 'diff:Show what promoting would allow, or what protecting would have denied' \
-'review:Review proposals rule by rule, promote them and follow violations, in a terminal' \
+'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
@@ -2498,7 +2502,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'check:Check whether policies allow a connection, and show which rules decide' \
 'explain:Explain which connections policies allow' \
 'flows:Show the flows of a cluster or a recording' \
-'status:Show how many flows were received, learned, skipped and lost' \
+'status:Show where each namespace stands, and how many flows were learned, skipped and lost' \
 'install:Install or upgrade the agent in the cluster' \
 'uninstall:Remove the agent from the cluster' \
 'completion:Set up completion for kubectl, or print a script for a shell' \

@@ -26,7 +26,8 @@ fn keys_stay_live_and_decisions_stay_while_the_api_server_hangs() {
     let shop = with_proposal(plane.admin(), "shop");
     let Some(tmux) = Tmux::with_plugin(plane.admin(), 140, 30) else { return };
     tmux.run("netenf review -n shop --request-timeout=10m");
-    tmux.await_text("deployment/web");
+    tmux.await_text("[ namespaces ]");
+    tmux.press_until("1", "deployment/web");
     tmux.press_until("Enter Space w", "- to shop/deployment/db 5432/TCP");
 
     let paused = plane.pause_api_server().unwrap();
@@ -42,7 +43,8 @@ fn keys_stay_live_and_decisions_stay_while_the_api_server_hangs() {
     tmux.await_exit(3);
 
     tmux.run("netenf review -n shop --timeout=1s");
-    assert!(tmux.await_text("~refused").contains("data is"));
+    tmux.await_text("[ namespaces ]");
+    assert!(tmux.press_until("1", "~refused").contains("data is"));
     drop(paused);
     tmux.await_text("user: admin");
     tmux.press_until("w y", "press it again");
@@ -97,11 +99,14 @@ fn a_viewer_gets_a_read_only_review_and_can_switch_contexts() {
     let Some(tmux) = Tmux::with_plugin(admin(), 140, 30) else { return };
     tmux.run("netenf review -n review-viewer --as=vera");
     tmux.await_text("read-only");
+    tmux.await_text("> review-viewer  open");
     assert!(tmux.press_until("p", "the review is read-only").contains("user: vera"));
     tmux.enter(":ctx missing");
     tmux.await_text("has no context \"missing\"");
     tmux.press_until(":ctx Space Tab Enter", "namespace: default");
-    tmux.await_text("press R to retry");
+    let screen = tmux.await_text("> default    forbidden");
+    assert!(screen.contains("1 of 1") && !screen.contains('!'), "{screen}");
+    tmux.press_until("1", "press R to retry");
     tmux.enter(":ns review-viewer");
     tmux.await_text("deployment/web");
 }
@@ -133,7 +138,7 @@ fn the_dialog_shows_warnings_of_the_api_server() {
     shop.wait("the API server warns", |kubectl| kubectl.try_run(change).is_err());
 
     let Some(tmux) = Tmux::with_plugin(admin(), 140, 30) else { return };
-    tmux.run("netenf review -n review-warnings");
+    tmux.run("netenf review -n review-warnings --filter web");
     tmux.await_text("deployment/web");
     let screen = tmux.press_until("p m", "Confirm");
     let (dialog, below) = screen.split_once("Confirm").unwrap();

@@ -52,6 +52,9 @@ pub(crate) struct Args {
     /// Remove the acknowledgement
     #[arg(long, conflicts_with = "reason")]
     undo: bool,
+    /// Also remove the rules that allow the connections, at both ends
+    #[arg(long, conflicts_with_all = ["all", "selector", "undo"])]
+    remove_rules: bool,
     /// Do not ask for confirmation; required for --all without a terminal
     #[arg(short, long)]
     yes: bool,
@@ -85,7 +88,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     };
     let session = Session::open_for_change(&store, "ack", args.dry_run.mode)?.with_all_tables();
     let traffic = args.objects.traffic_for(&connections, &session, &store)?;
-    let mut plan = netenf_workflow::acknowledge(&session, traffic.as_ref(), &request)?;
+    let mut plan = match (args.remove_rules, &traffic, request.reason) {
+        (false, ..) => netenf_workflow::acknowledge(&session, traffic.as_ref(), &request)?,
+        (true, Some(traffic), Some(reason)) => {
+            netenf_workflow::block(&session, traffic, &connections, reason)?
+        }
+        (true, ..) => {
+            return Err(CommandError::usage("--remove-rules needs the IDs of connections")
+                .with_hint("they begin with c"));
+        }
+    };
     if connections.iter().any(|connection| connection.id_of_entry().is_none()) {
         if args.output.is_none() {
             return session.execute_for_connections(global, plan);

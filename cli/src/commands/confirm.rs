@@ -2,11 +2,8 @@
 
 use std::time::Duration;
 
-use netenf_client::Connection;
-use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{Resource, end_of_trial};
-use netenf_proposals::text::{Subcommand, format_duration};
-use netenf_workflow::{LOADING_TIME, Level, Plan};
+use netenf_proposals::text::format_duration;
+use netenf_workflow::{Level, Plan};
 
 use crate::args::{DryRunArgs, GlobalArgs, OutputDir};
 use crate::clock;
@@ -16,14 +13,9 @@ use crate::wiring::connections::Undecided;
 use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::namespace_report::print_checks;
 use crate::wiring::namespace_selection::NamespaceSelection;
+use crate::wiring::namespace_step::wait_before_confirming;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
-
-/// The seconds that are left for reading and writing after the wait.
-const TIME_TO_CONFIRM: i64 = 30;
-
-/// The seconds in which a drop reaches the status of its policy.
-const LATE_FLOWS: i64 = 60;
 
 /// End the trial of protect mode, and keep the policies in force
 ///
@@ -87,18 +79,13 @@ fn confirm_namespace(
     let reports = DenialReports::read(global);
     global.reporter.send(reports.warnings());
     let (mut session, mut plan) = check_trial(global, args, namespace)?;
-    let wait = time_to_wait(global, &session, namespace, args.wait);
-    let is_written = !plan.operations.is_empty() && args.dry_run.mode.is_none();
-    if is_written && reports.are_missing() {
-        // No report of a blocked connection can arrive, so there is nothing to wait for.
-        return session.execute_for_namespace(namespace, plan);
-    }
-    if is_written && wait <= 0 && args.wait != Some(0) {
-        let text = "the trial ends too soon to wait for late flows";
-        let command = Subcommand::Violations.with(["--watch"]).in_namespace(namespace);
-        plan.warnings.push(Level::Warning.message(text).with_hint(advice![command, " shows them"]));
-    }
-    if is_written && wait > 0 {
+    let wait = match args.dry_run.mode {
+        Some(_) => 0,
+        None => {
+            wait_before_confirming((global, &session), &reports, namespace, args.wait, &mut plan)
+        }
+    };
+    if wait > 0 {
         let text = format!(
             "no undecided connection was blocked so far; waiting {} for late flows",
             format_duration(wait)
@@ -112,30 +99,6 @@ fn confirm_namespace(
         (session, plan) = check_trial(global, args, namespace)?;
     }
     session.execute_for_namespace(namespace, plan)
-}
-
-/// The `wanted` seconds, or fewer if the trial would end meanwhile.
-fn time_to_wait(
-    global: &GlobalArgs,
-    session: &Session,
-    namespace: &str,
-    wanted: Option<i64>,
-) -> i64 {
-    let objects = session.listing().objects.iter().map(|stored| &stored.object);
-    let own = objects.filter(|object| object.key().namespace == namespace);
-    let now = global.cluster.as_ref().map_or_else(clock::now, Connection::server_time);
-    // Drops count only once the network has had time to load the new rules.
-    let loaded = own
-        .clone()
-        .flat_map(Resource::evidence)
-        .filter_map(|rule| rule.effective_at.as_ref())
-        .max();
-    let loading = loaded
-        .map_or(0, |time| time.0.as_second() - now.as_second())
-        .clamp(0, LOADING_TIME.as_secs());
-    let wanted = wanted.unwrap_or(LATE_FLOWS + loading);
-    let left = own.filter_map(end_of_trial).map(|end| end.as_second() - now.as_second()).min();
-    left.map_or(wanted, |left| wanted.min(left - TIME_TO_CONFIRM))
 }
 
 /// The confirmation, if nothing stands in its way. Otherwise that is printed.

@@ -174,11 +174,7 @@ fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     }
     if args.resume {
         let plan = netenf_workflow::resume(&found)?;
-        let protecting: Vec<_> =
-            plan.objects().filter(|object| object.mode() == Some(Mode::Protect)).collect();
-        if !protecting.is_empty() {
-            session.report_preflight(&protecting, traffic.map_or_else(read, Ok).as_ref());
-        }
+        session.report_resumed(&plan, || traffic.map_or_else(read, Ok));
         return session.execute_and_await(global, target, plan);
     }
     let mut request = args.request();

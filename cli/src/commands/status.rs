@@ -1,4 +1,4 @@
-//! `status`: shows the counts of everything that was learned into a folder or a cluster.
+//! `status`: shows where each namespace stands, and the counts of everything that was learned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use netenf_learn::proposal::Funnel;
 use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::text::describe_unexpected_denials;
 use netenf_store::Resource;
-use netenf_workflow::{StoreView as _, missed_workloads};
+use netenf_workflow::{NamespaceStatus, StoreView as _, missed_workloads};
 use serde::Serialize;
 
 use crate::args::GlobalArgs;
@@ -23,13 +23,17 @@ use crate::wiring::session::Session;
 use crate::wiring::{self, recording_report};
 
 mod cluster;
+mod namespaces;
+
+use namespaces::NamespaceJson;
 
 /// How many entries of a list are shown in text.
 const SHOWN: usize = 20;
 
-/// Show how many flows were received, learned, skipped and lost
+/// Show where each namespace stands, and how many flows were learned, skipped and lost
 ///
-/// Use it to find out why a proposal is missing. Each flow is counted once: as learned, skipped
+/// It begins with all namespaces, or that of -n: the state, the undecided connections, the open pods and
+/// the next step. The counts show why a proposal is missing. Each flow is counted once: as learned, skipped
 /// (with the reason), uncovered, violation or error. On a cluster it also shows the agent, its source,
 /// gaps in the evidence and your rights.
 #[derive(Debug, clap::Args)]
@@ -58,6 +62,7 @@ pub(crate) struct Args {
 struct StatusJson<'a> {
     #[serde(flatten)]
     funnel: Sorted<FunnelJson<'a>>,
+    namespaces: Vec<NamespaceJson<'a>>,
     window: WindowJson<'a>,
     nodes: &'a BTreeMap<String, String>,
     unplaced: &'a [Unassigned],
@@ -74,16 +79,19 @@ struct WindowJson<'a> {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    // The namespace of the context does not limit the list.
+    let only = global.selected_namespace();
     let global = &global.with_store()?;
     if let Some(connection) = &global.cluster {
-        return cluster::run(global, connection, args);
+        return cluster::run(global, connection, only, args);
     }
-    let session = Session::open(global)?;
+    let mut session = Session::open(global)?;
     let state = session.state()?;
+    let namespaces = namespaces::read(&mut session, global, only)?;
     let funnel = state.funnel();
     print(&match args.output {
-        Some(JsonFormat::Json) => output::json(&as_json(&state, &funnel))?,
-        None => text(&session, &state, &funnel),
+        Some(JsonFormat::Json) => output::json(&as_json(&namespaces, &state, &funnel))?,
+        None => namespaces::text(&namespaces) + &text(&session, &state, &funnel),
     })?;
     let problems = if args.check { find_problems(&session, &state, &funnel) } else { Vec::new() };
     Ok(session.fail_if_unreadable(report_problems(&problems)))
@@ -118,9 +126,14 @@ fn find_problems(session: &Session, state: &LearnedState, funnel: &Funnel) -> Ve
     .collect()
 }
 
-fn as_json<'a>(state: &'a LearnedState, funnel: &'a Funnel) -> Sorted<StatusJson<'a>> {
+fn as_json<'a>(
+    namespaces: &'a [NamespaceStatus],
+    state: &'a LearnedState,
+    funnel: &'a Funnel,
+) -> Sorted<StatusJson<'a>> {
     Sorted(StatusJson {
         funnel: recording_report::funnel_json(funnel),
+        namespaces: namespaces::json(namespaces),
         window: WindowJson {
             first: state.first.as_ref(),
             last: state.last.as_ref(),

@@ -23,9 +23,14 @@ struct Group<'a> {
     details: Vec<&'a str>,
 }
 
-/// Prints what was not watched, and the other checks that did not pass. The undecided connections stand
-/// for the checks that they fail.
+/// Prints [`check_lines`].
 pub(crate) fn print_checks(result: &NamespacePlan) -> Result<(), CommandError> {
+    print(&check_lines(result).iter().map(|line| escaped_line(line) + "\n").collect::<String>())
+}
+
+/// What was not watched, and the other checks that did not pass. The undecided connections stand
+/// for the checks that they fail.
+pub(crate) fn check_lines(result: &NamespacePlan) -> Vec<String> {
     let is_about_connections = |key: &ResourceKey, check: &Check| {
         matches!(
             check.name,
@@ -65,7 +70,7 @@ pub(crate) fn print_checks(result: &NamespacePlan) -> Result<(), CommandError> {
             lines.extend(listed.into_iter().flat_map(Group::lines));
         }
     }
-    print(&lines.iter().map(|line| escaped_line(line) + "\n").collect::<String>())
+    lines
 }
 
 fn add<'a>(groups: &mut Vec<Group<'a>>, key: &'a ResourceKey, check: &'a Check) {

@@ -10,7 +10,7 @@ const ATTEMPTS: usize = 4;
 
 /// Runs `command`, which must be able to finish what it has written in part.
 pub(crate) fn on_status_change(
-    command: impl Fn() -> Result<Exit, CommandError>,
+    mut command: impl FnMut() -> Result<Exit, CommandError>,
 ) -> Result<Exit, CommandError> {
     for _ in 1..ATTEMPTS {
         match command() {

@@ -17,7 +17,8 @@ use crate::output;
 
 mod object_reference;
 
-use object_reference::{ObjectReference, parse_namespace};
+use object_reference::ObjectReference;
+pub(crate) use object_reference::parse_namespace;
 
 /// The flags that select objects. Without names, all objects of the namespace are selected.
 #[derive(Debug, Clone, Default, clap::Args)]

@@ -194,6 +194,11 @@ impl Session {
         Self { store, listing, has_all_namespaces, dry_run, ..Self::default() }
     }
 
+    /// Sends the following messages to `reporter`, and returns the former one.
+    pub(crate) fn replace_reporter(&mut self, reporter: Reporter) -> Reporter {
+        std::mem::replace(&mut self.reporter, reporter)
+    }
+
     /// The objects of the store.
     pub(crate) fn listing(&self) -> &Listing {
         &self.listing

@@ -311,3 +311,24 @@ fn escapes_control_characters_in_reasons() {
     let shown = environment.run_ok("violations --acknowledged -o yaml --dir policies");
     assert!(!shown.contains('\u{1b}'), "{shown}");
 }
+
+#[rstest::rstest]
+#[case::pods("c2df50886", 2)]
+#[case::name("c7e1eb683", 1)]
+fn an_allowed_connection_is_blocked_at_each_end(#[case] id: &str, #[case] ends: usize) {
+    let environment = Environment::with_proposals();
+    let run = |line: &str| environment.run(&format!("{line} -n shop --dir policies"));
+    let questions = || run("promote namespace/shop --protect --dry-run").stdout;
+    environment.run_ok("promote namespace/shop --dir policies");
+    environment.run_ok("allow c7e1eb683 --dir policies");
+    let refused_after = |line: &str| {
+        assert_eq!(run(line).code, 0, "{line}");
+        run("get -o json").stdout.matches("\"refused\": true").count()
+    };
+
+    assert_eq!(run(&format!("ack {id} --reason old")).code, 1);
+    assert_eq!(refused_after(&format!("ack {id} --reason old --remove-rules")), ends);
+    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    assert!(!questions().contains(id), "{}", questions());
+    assert_eq!(refused_after(&format!("allow {id}")), 0);
+}

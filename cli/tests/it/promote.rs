@@ -286,7 +286,10 @@ fn time_without_a_recording_does_not_count() {
             .run("promote deployment-web-egress --protect --all-checks --dry-run --dir policies")
             .stdout;
         let status = environment.run_ok("status --dir policies");
-        let lines = preflight.lines().take(2).chain(status.lines().skip(1).take(1));
+        let lines = preflight
+            .lines()
+            .take(2)
+            .chain(status.lines().filter(|line| line.starts_with("window")));
         lines.map(|line| line.to_owned() + "\n").collect::<String>()
     });
     insta::assert_snapshot!(outputs[0], @"

@@ -7,6 +7,8 @@ use crate::environment::Environment;
 #[cfg(unix)]
 mod guide;
 #[cfg(unix)]
+mod scale;
+#[cfg(unix)]
 mod terminal;
 
 const PLAIN: &str = "review --plain --dir policies --filter deployment/web";
@@ -24,6 +26,9 @@ fn needs_a_terminal_unless_it_prints_once() {
     let screen = environment.run_ok("review --dir policies --once --ascii --readonly --filter db");
     assert!(screen.is_ascii() && screen.contains("read-only"), "{screen}");
     assert!(screen.contains("> shop/statefulset/db"), "{screen}");
+    let screen = environment.run_ok("review namespace/shop --dir policies --once");
+    assert!(screen.contains("[ shop: open, ") && screen.contains("> undecided"), "{screen}");
+    assert_eq!(environment.run("review deployment/web --dir policies --once").code, 2);
 }
 
 #[test]

@@ -116,7 +116,8 @@ fn reports_counts_over_the_limits_of_a_folder() {
     environment.write("policies/.netenf/learned/other.jsonl", lines.join("\n"));
     let run = environment.run("status --check --dir policies");
     assert_eq!(run.code, 1, "{run}");
-    let shown = run.stdout.lines().skip(7).filter(|line| !line.contains("cronjob"));
+    let counts = run.stdout.lines().skip_while(|line| !line.starts_with("skipped"));
+    let shown = counts.filter(|line| !line.contains("cronjob"));
     insta::assert_snapshot!(shown.collect::<Vec<_>>().join("\n"), @"
     skipped     18446744073709551615
       replies (18446744073709551615)

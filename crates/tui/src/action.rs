@@ -31,17 +31,19 @@ macro_rules! actions {
 }
 
 actions! {
-    Open: "open", ["enter"], "Open the rules, or the evidence of a row";
+    Open: "open", ["enter"], "Open a namespace, the rules, or the evidence";
     Toggle: "toggle", ["space"], "Allow or refuse a rule; mark a row; pause flows";
-    ToggleAll: "all", ["a"], "Allow or refuse all shown rules but DNS; mark all rows";
+    ToggleAll: "all", ["a"], "Allow a connection; toggle all rules but DNS; mark all";
+    Block: "block", ["b"], "Keep a connection blocked, and remove its rules";
     Range: "range", ["v"], "Start or end a range of rows";
     Edit: "edit", ["e"], "Edit the ports or the CIDR of a rule";
     Note: "note", ["n"], "Add a note to a rule";
     Resolve: "resolve", ["u"], "Decide about a connection; take a suggestion";
     Write: "write", ["w"], "Write the decisions, after showing the diff";
-    Promote: "promote", ["p"], "Promote to monitor or protect mode";
+    Promote: "promote", ["p"], "Take the next step of a namespace; promote an object";
     Demote: "demote", ["x"], "Demote a policy";
-    Acknowledge: "acknowledge", ["A"], "Acknowledge a violation";
+    SuspendNamespace: "suspend-namespace", ["X"], "Suspend all policies of the namespace";
+    Acknowledge: "acknowledge", ["A"], "Keep a connection blocked, with a reason";
     Undo: "undo", ["z"], "Undo a decision, or the last promotion";
     Redo: "redo", ["ctrl-r"], "Redo a decision";
     Pause: "pause", ["P"], "Pause or continue the list";
@@ -56,6 +58,7 @@ actions! {
     Pager: "pager", ["o"], "Read the YAML in the pager";
     Editor: "editor", ["O"], "Read the YAML in the editor";
     Scope: "scope", ["0"], "Switch between one and all namespaces";
+    Namespaces: "namespaces", ["N"], "Show the namespaces";
     Proposals: "proposals", ["1"], "Show the proposals";
     Policies: "policies", ["2"], "Show the policies";
     Violations: "violations", ["3"], "Show the violations";

@@ -12,7 +12,7 @@ use netenf_proposals::lifecycle::{
 use netenf_proposals::text::pluralize;
 use netenf_workflow::{
     self as workflow, AcknowledgeRequest, AllowBy, AllowRequest, ConnectionKey, ConnectionRef,
-    Plan, PromoteRequest, StoreView,
+    DEFAULT_TRIAL, NamespacePlan, NamespaceStep, Plan, PromoteRequest, StoreView,
 };
 
 use crate::decision::parse_networks;
@@ -38,14 +38,18 @@ pub struct Command {
     /// The objects that its dry run gave. It must not write other rules.
     pub results: Vec<Resource>,
     pub(crate) verb: Verb,
+    /// The namespace in whose table the user chose it. It then has no `objects`.
+    table: Option<String>,
     /// IDs of connections. Without any, the command names the objects.
     pub(crate) connections: Vec<String>,
     /// The reason of an acknowledgement.
     pub(crate) reason: String,
     /// How the rules for connections name their peer.
     scope: Scope,
-    /// The failed checks that the user accepts.
-    accepted: Vec<CheckName>,
+    /// The limits of the preflight, and the failed checks that the user accepts.
+    pub(crate) requirements: Requirements,
+    /// Whether the user has confirmed it, and only its wait is left.
+    pub(crate) is_agreed: bool,
 }
 
 /// How a job or a dry run ended.
@@ -59,6 +63,8 @@ pub struct Outcome {
     pub failed_checks: BTreeSet<CheckName>,
     /// The objects that it wrote, or would write.
     pub objects: Vec<Resource>,
+    /// The seconds that have to pass between a dry run and the change.
+    pub wait: i64,
 }
 
 /// Whether a job or a dry run succeeded.
@@ -78,7 +84,10 @@ pub(crate) enum Verb {
     Promote(Mode),
     Demote(Option<DemotionTarget>),
     Acknowledge,
+    /// Acknowledges connections, and removes their rules.
+    Block,
     Allow,
+    Step(NamespaceStep),
 }
 
 /// The flags of `allow` that say how a rule names its peer.
@@ -87,6 +96,7 @@ pub(crate) enum Scope {
     Narrowest,
     Name,
     Addresses,
+    Any,
     Networks(Vec<IpNet>),
 }
 
@@ -106,11 +116,28 @@ impl Command {
             objects,
             results: Vec::new(),
             verb,
+            table: None,
             connections,
             reason: String::new(),
             scope: Scope::Narrowest,
-            accepted: Vec::new(),
+            requirements: Requirements::default(),
+            is_agreed: false,
         }
+    }
+
+    /// A step of a namespace, or a decision about these of its connections.
+    pub(crate) fn in_namespace(verb: Verb, namespace: String, connections: Vec<String>) -> Self {
+        Self { table: Some(namespace), ..Self::new(verb, Vec::new(), connections) }
+    }
+
+    /// Whether it is a step of a namespace, or a decision in its table of connections.
+    pub fn is_for_namespace(&self) -> bool {
+        self.table.is_some()
+    }
+
+    /// The namespace that it changes as a whole, and how.
+    pub fn step(&self) -> Option<(&str, NamespaceStep)> {
+        if let Verb::Step(step) = self.verb { Some((self.table.as_deref()?, step)) } else { None }
     }
 
     /// The same command with another scope of its rules.
@@ -130,20 +157,26 @@ impl Command {
         listed.any(|connection| self.connections.contains(&connection.id))
     }
 
-    /// The rules that its dry run added to the objects that `find` returns.
-    pub fn added_rules<'a>(
+    /// The rules that its dry run added to the objects that `find` returns, or removed from them.
+    pub fn changed_rules<'a>(
         &self,
         find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
     ) -> Vec<Line> {
         let mut lines = Vec::new();
-        for after in self.results.iter().filter(|_| self.verb == Verb::Allow) {
+        for after in self.results.iter().filter(|_| matches!(self.verb, Verb::Allow | Verb::Block))
+        {
             let key = after.key();
             // It is new, or in a namespace that is not shown.
             let Some(before) = find(&key) else {
                 lines.push(Tone::Warning.line(format!("! also writes {key}")));
                 continue;
             };
-            let added = Diff::new(Some(before), after).added;
+            let Diff { added, removed, .. } = Diff::new(Some(before), after);
+            if self.verb == Verb::Block && !removed.is_empty() {
+                let count = pluralize(removed.len(), "rule");
+                lines.push(Tone::Warning.line(format!("! removes {count} from {key}")));
+                lines.extend(removed);
+            }
             if !added.is_empty() {
                 let count = pluralize(added.len(), "rule");
                 lines.push(Tone::Warning.line(format!("! widens {key} by {count}")));
@@ -158,24 +191,27 @@ impl Command {
         &self,
         store: &S,
         read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
-    ) -> Result<Plan, S::Error> {
+    ) -> Result<NamespacePlan, S::Error> {
         let selected: Vec<&Stored> =
             self.objects.iter().filter_map(|object| store.find(&object.key())).collect();
         let connections: Vec<_> = self.connections.iter().cloned().map(ConnectionRef::Id).collect();
-        match self.verb {
+        let plan = match self.verb {
+            Verb::Step(step) => return self.plan_step(store, step, read_traffic),
             Verb::Promote(mode) => {
-                workflow::promote(store, &selected, &self.promotion(mode), read_traffic)
+                workflow::promote(store, &selected, &self.promotion(mode), read_traffic)?
             }
-            Verb::Demote(target) => workflow::demote(store, &selected, target),
+            Verb::Demote(target) => workflow::demote(store, &selected, target)?,
+            Verb::Block => workflow::block(store, &read_traffic()?, &connections, &self.reason)?,
             Verb::Allow => {
                 let by = match &self.scope {
                     Scope::Narrowest => AllowBy::Narrowest,
                     Scope::Name => AllowBy::Name,
                     Scope::Addresses => AllowBy::Addresses,
+                    Scope::Any => AllowBy::Any(&[]),
                     Scope::Networks(networks) => AllowBy::Networks(networks),
                 };
                 let request = AllowRequest { connections: &connections, by, namespace: None };
-                workflow::allow(store, Some(&read_traffic()?), request)
+                workflow::allow(store, Some(&read_traffic()?), request)?
             }
             Verb::Acknowledge => {
                 let request = AcknowledgeRequest {
@@ -183,8 +219,46 @@ impl Command {
                     reason: Some(&self.reason),
                     ..AcknowledgeRequest::default()
                 };
-                Ok(workflow::acknowledge(store, Some(&read_traffic()?), &request)?)
+                workflow::acknowledge(store, Some(&read_traffic()?), &request)?
             }
+        };
+        Ok(without_questions(plan))
+    }
+
+    fn plan_step<S: StoreView>(
+        &self,
+        store: &S,
+        step: NamespaceStep,
+        read_traffic: impl FnOnce() -> Result<RecordedTraffic, S::Error>,
+    ) -> Result<NamespacePlan, S::Error> {
+        let namespace = self.table.as_deref().unwrap_or_default();
+        let own = store.objects_in(namespace).filter_map(|object| store.find(&object.key()));
+        let own: Vec<&Stored> = own.collect();
+        match step {
+            NamespaceStep::Monitor => {
+                let request = self.promotion(Mode::Monitor);
+                workflow::monitor_namespace(store, namespace, &request, &read_traffic()?)
+            }
+            NamespaceStep::Protect => {
+                let request = PromoteRequest {
+                    revert_after: store.is_cluster().then_some(DEFAULT_TRIAL),
+                    adds_default_deny: true,
+                    ..self.promotion(Mode::Protect)
+                };
+                workflow::protect_namespace(store, namespace, &request, &read_traffic()?)
+            }
+            NamespaceStep::Confirm => {
+                Ok(workflow::confirm_namespace(store, namespace, &read_traffic()?)?)
+            }
+            // It may end an outage, so a cluster does not read the traffic for it.
+            NamespaceStep::Suspend => {
+                let plan = match store.cluster_objects()? {
+                    Some(index) => workflow::suspend(store, &own, index),
+                    None => workflow::suspend(store, &own, &read_traffic()?.index),
+                };
+                Ok(without_questions(plan?))
+            }
+            NamespaceStep::Resume => Ok(without_questions(workflow::resume(&own)?)),
         }
     }
 
@@ -192,19 +266,32 @@ impl Command {
     /// the store.
     pub fn arguments(&self) -> Vec<String> {
         let verb: &[&str] = match self.verb {
-            Verb::Promote(Mode::Monitor) => &["promote"],
-            Verb::Promote(Mode::Protect) => &["promote", "--protect"],
+            Verb::Promote(Mode::Monitor) | Verb::Step(NamespaceStep::Monitor) => &["promote"],
+            Verb::Promote(Mode::Protect) | Verb::Step(NamespaceStep::Protect) => {
+                &["promote", "--protect"]
+            }
+            Verb::Step(NamespaceStep::Confirm) => &["confirm"],
+            Verb::Step(NamespaceStep::Suspend) => &["demote", "--suspend"],
+            Verb::Step(NamespaceStep::Resume) => &["promote", "--resume"],
+            Verb::Block => &["ack", "--remove-rules"],
             Verb::Demote(_) => &["demote"],
             Verb::Acknowledge => &["ack"],
             Verb::Allow => &["allow"],
         };
-        let scope = self.namespace().map_or(vec!["-A"], |namespace| vec!["-n", namespace]);
+        let scope = match (self.step(), self.namespace()) {
+            (Some(_), _) => Vec::new(),
+            (None, Some(namespace)) => vec!["-n", namespace],
+            (None, None) => vec!["-A"],
+        };
         let owned = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect();
         [owned(verb), self.names(), self.flags(), owned(&scope)].concat()
     }
 
     /// The namespace of the objects; `None` if they are in several.
     pub fn namespace(&self) -> Option<&str> {
+        if self.is_for_namespace() {
+            return self.table.as_deref();
+        }
         let mut all = self.objects.iter().map(|object| object.metadata().namespace.as_deref());
         let first = all.next()?;
         first.filter(|_| all.all(|other| other == first))
@@ -212,7 +299,7 @@ impl Command {
 
     /// Whether it promotes to protect mode, which has a preflight.
     pub(crate) fn protects(&self) -> bool {
-        self.verb == Verb::Promote(Mode::Protect)
+        matches!(self.verb, Verb::Promote(Mode::Protect) | Verb::Step(NamespaceStep::Protect))
     }
 
     pub(crate) fn title(&self) -> &'static str {
@@ -220,18 +307,25 @@ impl Command {
             Verb::Promote(Mode::Monitor) => "Promote to monitor",
             Verb::Promote(Mode::Protect) => "Promote to protect",
             Verb::Demote(_) => "Demote",
-            Verb::Acknowledge => "Acknowledge",
+            Verb::Step(NamespaceStep::Monitor) => "Monitor the namespace",
+            Verb::Step(NamespaceStep::Protect) => "Protect the namespace",
+            Verb::Step(NamespaceStep::Confirm) => "Confirm the trial",
+            Verb::Step(NamespaceStep::Suspend) => "Suspend the namespace",
+            Verb::Step(NamespaceStep::Resume) => "Resume the namespace",
+            Verb::Acknowledge if !self.is_for_namespace() => "Acknowledge",
+            Verb::Acknowledge | Verb::Block => "Block",
             Verb::Allow => "Allow",
         }
     }
 
     /// Accepts a failed check of the preflight, if a flag of the command line can.
     pub(crate) fn accepting(mut self, check: CheckName) -> Result<Self, String> {
-        let has_own_flag = matches!(check, CheckName::Uncovered | CheckName::Rules);
+        let has_own_flag =
+            !self.is_for_namespace() && matches!(check, CheckName::Uncovered | CheckName::Rules);
         if !has_own_flag && !CheckName::ACCEPTED_BY_NAME.contains(&check) {
             return Err(format!("the check {check} cannot be accepted"));
         }
-        self.accepted.push(check);
+        self.requirements.accept.push(check);
         Ok(self)
     }
 
@@ -244,11 +338,11 @@ impl Command {
     }
 
     fn promotion(&self, mode: Mode) -> PromoteRequest {
-        let accepts_no_rules = self.accepted.contains(&CheckName::Rules);
+        let accepts_no_rules = self.requirements.accept.contains(&CheckName::Rules);
         PromoteRequest {
             mode,
             is_by_name: true,
-            requirements: Requirements { accept: self.accepted.clone(), ..Requirements::default() },
+            requirements: self.requirements.clone(),
             accept_uncovered: self.accepted_items(),
             deny_all: if accepts_no_rules { DenyAll::Accept } else { DenyAll::Refuse },
             reviewed: self.objects.clone(),
@@ -258,7 +352,7 @@ impl Command {
 
     /// Of uncovered items, only those that the user could see are accepted.
     fn accepted_items(&self) -> Vec<String> {
-        let is_accepted = self.accepted.contains(&CheckName::Uncovered);
+        let is_accepted = self.requirements.accept.contains(&CheckName::Uncovered);
         let mut ids = Vec::new();
         for object in self.objects.iter().filter(|_| is_accepted) {
             for item in object.uncovered().iter().filter(|item| !item.accepted) {
@@ -279,22 +373,35 @@ impl Command {
             CheckName::Rules => "--deny-all".to_owned(),
             by_name => format!("--accept={by_name}"),
         };
+        let (own, usual) = (&self.requirements, Requirements::default());
+        let limits = [
+            ("--min-window", own.min_window, usual.min_window),
+            ("--quiet-period", own.quiet_period, usual.quiet_period),
+        ];
+        let limits = limits.into_iter().filter(|(_, seconds, usual)| seconds != usual);
+        let limits = limits.map(|(flag, seconds, _)| format!("{flag}={seconds}s"));
         match self.verb {
-            Verb::Promote(_) => self.accepted.iter().map(accept).collect(),
+            Verb::Promote(_) | Verb::Step(NamespaceStep::Protect) => {
+                limits.chain(own.accept.iter().map(accept)).collect()
+            }
             Verb::Demote(Some(DemotionTarget::Monitor)) => vec!["--to=monitor".to_owned()],
             Verb::Demote(Some(DemotionTarget::Proposal)) => vec!["--to=proposal".to_owned()],
-            Verb::Acknowledge => vec![format!("--reason={}", self.reason)],
-            Verb::Demote(None) => Vec::new(),
+            Verb::Acknowledge | Verb::Block => vec![format!("--reason={}", self.reason)],
+            Verb::Demote(None) | Verb::Step(_) => Vec::new(),
             Verb::Allow => match &self.scope {
                 Scope::Narrowest => Vec::new(),
                 Scope::Name => vec!["--name".to_owned()],
                 Scope::Addresses => vec!["--addresses".to_owned()],
+                Scope::Any => vec!["--any".to_owned()],
                 Scope::Networks(all) => all.iter().map(|cidr| format!("--cidr={cidr}")).collect(),
             },
         }
     }
 
     fn names(&self) -> Vec<String> {
+        if let Some((namespace, _)) = self.step() {
+            return vec![format!("namespace/{namespace}")];
+        }
         if !self.connections.is_empty() {
             return self.connections.clone();
         }
@@ -309,4 +416,8 @@ impl Command {
         };
         self.objects.iter().map(name).collect()
     }
+}
+
+fn without_questions(plan: Plan) -> NamespacePlan {
+    NamespacePlan { plan, ..NamespacePlan::default() }
 }

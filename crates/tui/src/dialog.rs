@@ -52,6 +52,8 @@ pub(crate) enum Control {
     },
     /// Waits for the dry run of the command, since this time.
     Checking(Command, Timestamp),
+    /// Starts the job at this time, unless the user cancels it.
+    Waiting(Box<Job>, Timestamp),
     /// Waits for the running job, since this time.
     Running(Timestamp),
 }
@@ -72,6 +74,8 @@ pub(crate) enum Step {
     PreviewWrite,
     Check(Command),
     Start(Job),
+    /// Checks the command again, and starts it after the wait that this check asks for.
+    Agree(Command),
     Quit,
     DiscardAndQuit,
 }

@@ -10,6 +10,10 @@ use crate::action::Action;
 /// The key that always quits.
 pub(crate) const INTERRUPT: &str = "ctrl-c";
 
+/// Configurations may be older than these actions, so these give way if one uses their keys.
+const OPTIONAL_DEFAULTS: [Action; 3] =
+    [Action::Block, Action::SuspendNamespace, Action::Namespaces];
+
 const NAMED_KEYS: [(&str, KeyCode); 15] = [
     ("space", KeyCode::Char(' ')),
     ("enter", KeyCode::Enter),
@@ -107,6 +111,9 @@ impl TryFrom<BTreeMap<String, Vec<String>>> for Keymap {
     fn try_from(changes: BTreeMap<String, Vec<String>>) -> Result<Self, KeymapError> {
         let mut keymap = Self::default();
         keymap.0.retain(|(_, action)| !changes.contains_key(action.name()));
+        keymap.0.retain(|(key, action)| {
+            !OPTIONAL_DEFAULTS.contains(action) || changes.values().flatten().all(|own| own != key)
+        });
         for (name, keys) in changes {
             let Some(action) = Action::ALL.iter().find(|action| action.name() == name) else {
                 return Err(KeymapError::UnknownAction { name, keys });

@@ -14,6 +14,7 @@ const TWO_COLUMNS: u16 = 100;
 /// A narrower screen shows the detail below the rules.
 const THREE_COLUMNS: u16 = 180;
 const POPUP_WIDTH: u16 = 110;
+const SUMMARY_HEIGHT: u16 = 2;
 
 #[derive(Debug)]
 pub(crate) struct Areas {
@@ -22,6 +23,8 @@ pub(crate) struct Areas {
     /// Empty unless the rows are out of date.
     pub(crate) banner: Rect,
     pub(crate) body: Rect,
+    /// Empty unless the tab has a sentence about the selected row.
+    pub(crate) summary: Rect,
     pub(crate) footer: Rect,
 }
 
@@ -45,8 +48,10 @@ pub(crate) fn areas(model: &Model) -> Areas {
     let (header, rest) = split_top(Rect::new(0, 0, model.size.width, model.size.height), 1);
     let (tabs, rest) = split_top(rest, 1);
     let (banner, rest) = split_top(rest, is_stale.into());
-    let (body, footer) = split_bottom(rest, 1);
-    Areas { header, tabs, banner, body, footer }
+    let (rest, footer) = split_bottom(rest, 1);
+    let height = if model.tab.is_for_namespaces() { SUMMARY_HEIGHT } else { 0 };
+    let (body, summary) = split_bottom(rest, height);
+    Areas { header, tabs, banner, body, summary, footer }
 }
 
 /// The visible panes, with their borders.
@@ -82,8 +87,8 @@ pub(crate) fn text_area(pane: Rect) -> Rect {
 
 /// A popup for this many lines. It never hides the header and the footer.
 pub(crate) fn popup(model: &Model, lines: usize) -> Rect {
-    let Areas { tabs, body, .. } = areas(model);
-    let space = tabs.union(body);
+    let Areas { tabs, footer, .. } = areas(model);
+    let space = Rect { height: footer.y.saturating_sub(tabs.y), ..tabs };
     let width = space.width.min(POPUP_WIDTH);
     let height = space.height.min(cells(lines + 2));
     Rect::new((space.width - width) / 2, space.y + (space.height - height) / 2, width, height)

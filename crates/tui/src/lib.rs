@@ -10,7 +10,8 @@
 //!
 //! A [`Decision`] on a rule is kept apart from its object, and applied again to each newer version,
 //! until the user writes it. Every other change is a [`Command`], which `netenf_workflow` plans. So
-//! is the decision about a connection, since it changes the objects at both ends.
+//! is the decision about a connection, since it changes the objects at both ends, and each step of a
+//! namespace.
 
 mod action;
 mod command;
@@ -39,8 +40,8 @@ pub use decision::{Decision, Pending};
 pub use filter::{Filter, InvalidFilter};
 pub use input::message_for;
 pub use line::{Line, Tone};
-pub use message::{Effect, FlowEvent, Input, Message, StoreEvent, Viewer};
-pub use model::{Model, Place, Settings};
+pub use message::{Effect, FlowEvent, Input, Message, NamespaceEvent, StoreEvent, Viewer};
+pub use model::{Model, NamespaceQuery, Place, Settings, Start};
 pub use row::{Flow, Verdict};
 pub use update::update;
 pub use view::{screenshot, view};

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use jiff::Timestamp;
 use netenf_proposals::lifecycle::{Resource, ResourceKey};
+use netenf_workflow::{ConnectionStatus, NamespaceStatus};
 use ratatui::layout::{Position, Size};
 
 use crate::action::Action;
@@ -35,6 +36,8 @@ pub enum Message {
     Tick(Timestamp),
     /// News from the store.
     Store(StoreEvent),
+    /// An answer to [`Model::namespace_query`](crate::Model::namespace_query).
+    Namespaces(NamespaceEvent),
     /// News from the stream of flows.
     Flows(FlowEvent),
     /// An [`Effect::DryRun`] ended.
@@ -85,6 +88,17 @@ pub enum StoreEvent {
     User(String),
     /// The user may not change the objects.
     Forbidden,
+}
+
+/// News about the namespaces.
+#[derive(Debug)]
+pub enum NamespaceEvent {
+    /// All namespaces, sorted by name.
+    Listed(Vec<NamespaceStatus>),
+    /// All connections of this namespace, in the order of its table.
+    Connections(String, Vec<ConnectionStatus>),
+    /// Reading failed with this error, and is tried again after this time or never.
+    Failed(String, Option<Duration>),
 }
 
 /// News from the stream of flows.

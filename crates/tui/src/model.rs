@@ -1,6 +1,7 @@
 //! The whole state of the review.
 
 use jiff::Timestamp;
+use netenf_analysis::preflight::Requirements;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::shell_word;
 use ratatui::layout::{Position, Size};
@@ -17,6 +18,7 @@ use crate::message::Effect;
 mod actions;
 mod flows;
 mod link;
+mod namespaces;
 mod notices;
 mod objects;
 mod review;
@@ -24,6 +26,8 @@ mod violations;
 
 use flows::Flows;
 pub(crate) use link::Link;
+pub use namespaces::NamespaceQuery;
+use namespaces::Namespaces;
 use notices::Notices;
 use objects::Objects;
 pub(crate) use review::Format;
@@ -36,6 +40,10 @@ pub struct Settings {
     pub place: Place,
     /// The namespace to show; `None` for all.
     pub namespace: Option<String>,
+    /// The first screen.
+    pub start: Start,
+    /// How long a namespace is watched before protect mode.
+    pub requirements: Requirements,
     /// The first filter of proposals and policies.
     pub filter: Filter,
     /// Further flags that select the cluster or the user, for the commands that are shown.
@@ -48,6 +56,17 @@ pub struct Settings {
     pub is_colored: bool,
     /// Formats an object as YAML.
     pub to_yaml: fn(&Resource) -> String,
+}
+
+/// The first screen.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Start {
+    /// The list of namespaces.
+    Namespaces,
+    /// The connections of [`Settings::namespace`].
+    Connections,
+    /// The first of the tabs with objects that is not empty.
+    Objects,
 }
 
 /// Where the objects are stored.
@@ -70,6 +89,7 @@ pub struct Model {
     pub(crate) user: Option<String>,
     /// Whether the user lacks the permission to change the shown objects.
     pub(crate) is_forbidden: bool,
+    pub(crate) namespaces: Namespaces,
     pub(crate) objects: Objects,
     pub(crate) review: Review,
     pub(crate) flows: Flows,
@@ -92,6 +112,9 @@ pub struct Model {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Tab {
+    Namespaces,
+    /// The connections of one namespace. It takes the place of the namespaces.
+    Connections,
     Proposals,
     Policies,
     Violations,
@@ -135,7 +158,13 @@ impl Settings {
 impl Model {
     /// A review that waits for its objects, with the decisions of an earlier run.
     pub fn new(settings: Settings, pending: Pending, size: Size, now: Timestamp) -> Self {
+        let tab = match settings.start {
+            Start::Namespaces => Tab::Namespaces,
+            Start::Connections => Tab::Connections,
+            Start::Objects => Tab::Proposals,
+        };
         Self {
+            namespaces: Namespaces::new(settings.namespace.clone(), now),
             objects: Objects::new(settings.namespace.clone(), &settings.filter, pending, now),
             review: Review::new(settings.to_yaml),
             flows: Flows::new(),
@@ -144,8 +173,8 @@ impl Model {
             size,
             user: None,
             is_forbidden: false,
-            tab: Tab::Proposals,
-            is_tab_chosen: false,
+            tab,
+            is_tab_chosen: tab.is_for_namespaces(),
             pane: Pane::List,
             zoom: Zoom::Normal,
             overlay: None,
@@ -185,11 +214,18 @@ impl Model {
 
     /// The connection that fills the current tab.
     pub(crate) fn link(&self) -> Option<&Link> {
-        if self.tab == Tab::Flows { self.flows.link.as_ref() } else { Some(&self.objects.link) }
+        match self.tab {
+            Tab::Namespaces => Some(&self.namespaces.link),
+            Tab::Connections => Some(&self.namespaces.connections_link),
+            Tab::Proposals | Tab::Policies | Tab::Violations => Some(&self.objects.link),
+            Tab::Flows => self.flows.link.as_ref(),
+        }
     }
 
     pub(crate) fn tab_list(&self, tab: Tab) -> &List {
         match tab {
+            Tab::Namespaces => &self.namespaces.list,
+            Tab::Connections => &self.namespaces.connections,
             Tab::Proposals => &self.objects.proposals,
             Tab::Policies => &self.objects.policies,
             Tab::Violations => &self.objects.violations.list,
@@ -205,6 +241,8 @@ impl Model {
     pub(crate) fn list_mut(&mut self, pane: Pane) -> &mut List {
         match (pane, self.tab) {
             (Pane::Rules | Pane::Detail, _) => &mut self.review.rules,
+            (Pane::List, Tab::Namespaces) => &mut self.namespaces.list,
+            (Pane::List, Tab::Connections) => &mut self.namespaces.connections,
             (Pane::List, Tab::Proposals) => &mut self.objects.proposals,
             (Pane::List, Tab::Policies) => &mut self.objects.policies,
             (Pane::List, Tab::Violations) => &mut self.objects.violations.list,
@@ -233,16 +271,23 @@ impl Model {
 // === impl Tab ===
 
 impl Tab {
-    pub(crate) const ALL: [Self; 4] =
-        [Self::Proposals, Self::Policies, Self::Violations, Self::Flows];
+    pub(crate) const ALL: [Self; 5] =
+        [Self::Namespaces, Self::Proposals, Self::Policies, Self::Violations, Self::Flows];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
+            Self::Namespaces => "namespaces",
+            Self::Connections => "connections",
             Self::Proposals => "proposals",
             Self::Policies => "policies",
             Self::Violations => "violations",
             Self::Flows => "flows",
         }
+    }
+
+    /// Whether it shows namespaces, or the connections of one.
+    pub(crate) const fn is_for_namespaces(self) -> bool {
+        matches!(self, Self::Namespaces | Self::Connections)
     }
 
     /// Whether it has the panes with the rules and the diff.

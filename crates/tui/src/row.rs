@@ -8,11 +8,13 @@ use netenf_proposals::lifecycle::{ResourceKey, RuleKey};
 use netenf_proposals::render::learned_direction;
 use netenf_proposals::text::port_name;
 use netenf_proposals::text::{self, escaped_line, format_duration};
+use netenf_workflow::NamespaceState;
 
 use crate::filter::{Fields, Filter};
 use crate::line::{Line, Tone};
 
 pub(crate) mod flow;
+pub(crate) mod namespace;
 pub(crate) mod object;
 pub(crate) mod rule;
 pub(crate) mod uncovered;
@@ -23,6 +25,8 @@ pub use flow::{Flow, Verdict};
 /// What a row stands for. The cursor and the marks follow it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum RowId {
+    Namespace(String),
+    Connection(String),
     Object(ResourceKey),
     Item(Box<Item>),
     Violation(ResourceKey, String),
@@ -67,6 +71,7 @@ pub(crate) enum Cell {
     Increase(usize),
     Age(Option<Timestamp>),
     Clock(Option<Timestamp>),
+    State(NamespaceState),
 }
 
 /// The titles of a list.
@@ -109,14 +114,15 @@ impl Row {
     pub(crate) fn object(&self) -> Option<&ResourceKey> {
         match &self.id {
             RowId::Object(key) | RowId::Violation(key, _) => Some(key),
-            RowId::Item(_) | RowId::Flow(_) => None,
+            RowId::Namespace(_) | RowId::Connection(_) | RowId::Item(_) | RowId::Flow(_) => None,
         }
     }
 
-    /// The ID of the connection, for a violation and for an uncovered row.
+    /// The ID of the connection, if the row stands for one.
     pub(crate) fn connection(&self) -> Option<&String> {
         match (&self.id, self.item()) {
-            (RowId::Violation(_, id), _) | (_, Some(Item::Uncovered { id, .. })) => Some(id),
+            (RowId::Connection(id) | RowId::Violation(_, id), _)
+            | (_, Some(Item::Uncovered { id, .. })) => Some(id),
             _ => None,
         }
     }
@@ -157,12 +163,17 @@ impl Cell {
     }
 
     fn as_text(&self) -> Option<&str> {
-        if let Self::Text(text) = self { Some(text) } else { None }
+        match self {
+            Self::Text(text) => Some(text),
+            Self::State(state) => Some(state.name()),
+            Self::Count(_) | Self::Increase(_) | Self::Age(_) | Self::Clock(_) => None,
+        }
     }
 
     pub(crate) fn format(&self, now: Timestamp) -> Cow<'_, str> {
         match self {
             Self::Text(text) => text.into(),
+            Self::State(state) => state.describe(now).into(),
             Self::Count(count) => count.to_string().into(),
             Self::Increase(0) | Self::Age(None) | Self::Clock(None) => "-".into(),
             Self::Increase(count) => format!("+{count}").into(),

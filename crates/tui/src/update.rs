@@ -13,6 +13,7 @@ mod action;
 mod change;
 mod decide;
 mod dialog;
+mod namespace;
 mod navigate;
 mod prompt;
 
@@ -31,11 +32,16 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
         Message::Focused => model.focused_at = Some(model.now),
         Message::Resized(size) => model.size = size,
         Message::Drawn => {
+            model.namespaces.has_unseen_change = false;
             if let Some(Overlay::Dialog(dialog)) = &mut model.overlay {
                 dialog.is_drawn = true;
             }
         }
-        Message::Tick(now) => model.now = now,
+        Message::Tick(now) => {
+            model.now = now;
+            change::start_after_wait(model);
+        }
+        Message::Namespaces(event) => namespace::on_event(model, event),
         Message::Store(event) => on_store_event(model, event),
         Message::Flows(event) => on_flow_event(model, event),
         Message::Checked(command, outcome) => change::on_checked(model, command, outcome),

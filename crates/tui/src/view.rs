@@ -14,6 +14,7 @@ mod header;
 mod pane;
 mod popup;
 mod status;
+mod summary;
 mod table;
 
 use canvas::Canvas;
@@ -36,6 +37,7 @@ pub fn view(model: &Model, buffer: &mut Buffer) {
     for (pane, area) in layout::panes(model) {
         pane::draw(model, canvas, pane, area);
     }
+    summary::draw(model, canvas, areas.summary);
     popup::draw(model, canvas);
     status::draw_toast(model, canvas, areas.body);
     footer::draw(model, canvas, areas.footer);

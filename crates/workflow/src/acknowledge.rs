@@ -22,7 +22,10 @@ use crate::store_view::StoreView;
 use crate::table::{Entry, Listing, Row, Table};
 use crate::unlisted;
 
+mod learned;
 mod violation;
+
+pub use learned::block;
 
 /// What to keep blocked, and why.
 #[derive(Debug, Default)]

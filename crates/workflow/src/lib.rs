@@ -40,7 +40,7 @@ mod table_gap;
 mod timing;
 mod unlisted;
 
-pub use acknowledge::{AcknowledgeRequest, acknowledge};
+pub use acknowledge::{AcknowledgeRequest, acknowledge, block};
 pub use allow::{AllowBy, AllowRequest, allow, allow_between};
 pub use confirm::confirm;
 pub use decide::decide;
@@ -51,7 +51,8 @@ pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
 pub use namespace::{
-    NamespacePlan, UnnamedServers, allow_future_targets, confirm_namespace, monitor_namespace,
+    DEFAULT_TRIAL, NamespacePlan, NamespaceState, NamespaceStatus, NamespaceStep, Namespaces,
+    UnnamedServers, allow_future_targets, confirm_namespace, minute_after, monitor_namespace,
     protect_namespace, turn_on_dns_proxy, undecided_in_namespace,
 };
 pub use netenf_proposals::connection::{
@@ -68,7 +69,8 @@ pub use selection::ConnectionRef;
 pub use store_view::StoreView;
 pub use suspend::{resume, suspend};
 pub use table::{
-    Connection, CutViolations, Table, UncoveredConnections, allow_into, group_drops, workload_of,
+    Connection, ConnectionState, ConnectionStatus, CutViolations, Table, UncoveredConnections,
+    allow_into, group_drops, workload_of,
 };
 pub use table_gap::table_warnings;
 pub use timing::{LOADING_TIME, Successes, is_before_its_rule};

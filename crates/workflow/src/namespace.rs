@@ -32,12 +32,17 @@ mod dns_proxy;
 mod future_targets;
 mod missing_policy;
 mod release;
+mod status;
 mod summary;
 
 use closing::Closing;
 pub use dns_proxy::{UnnamedServers, turn_on_dns_proxy};
 pub use future_targets::allow_future_targets;
 use missing_policy::MissingPolicies;
+pub use status::{NamespaceState, NamespaceStatus, NamespaceStep, Namespaces, minute_after};
+
+/// How long the trial of a namespace lasts on a cluster by default, in seconds.
+pub const DEFAULT_TRIAL: i64 = 600;
 
 /// Why the other end of a connection is marked as decided too.
 const DECIDED_ELSEWHERE: &str = "decided at the other end";

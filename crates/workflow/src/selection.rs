@@ -16,7 +16,7 @@ use netenf_proposals::{advice, render};
 use crate::changes::Changes;
 use crate::message::RequestError;
 use crate::store_view::StoreView;
-use crate::table::{Connection, Row, Table, workload_of};
+use crate::table::{Connection, Row, Table, rows_of_rules, workload_of};
 use crate::{identifier, unlisted};
 
 /// How the user names a connection.
@@ -96,6 +96,15 @@ impl<'a, S: StoreView> Selection<'a, S> {
             }
         }
         Ok(Self { store, index, table, changes: Changes::new(store, traffic)?, by_id })
+    }
+
+    /// Adds the connections that have a rule, since not all of them were recorded.
+    pub(crate) fn add_rules(&mut self) {
+        let objects = self.store.objects().iter().map(|stored| &stored.object);
+        for (row, _) in objects.flat_map(rows_of_rules) {
+            let key = self.table.get_or_insert(row).key();
+            self.by_id.entry(key.id()).or_insert(vec![key]);
+        }
     }
 
     /// The full ID and the rows of a connection, with an entry for each end that may deny them.

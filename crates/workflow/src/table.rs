@@ -30,6 +30,7 @@ mod evidence;
 mod hidden_network;
 mod jobs;
 mod row;
+mod status;
 mod uncovered;
 
 pub(crate) use connection::ADVICE_FOR_SCAN;
@@ -39,6 +40,8 @@ pub(crate) use dropped::dropped_with_id;
 pub use dropped::{allow_into, group_drops};
 pub(crate) use entry::{Entry, Listing};
 pub(crate) use row::Row;
+pub(crate) use status::rows_of_rules;
+pub use status::{ConnectionState, ConnectionStatus};
 pub use uncovered::UncoveredConnections;
 
 /// The rows, and the decisions to keep some of them blocked. The decision to allow one is its rules.

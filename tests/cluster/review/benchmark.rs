@@ -35,7 +35,8 @@ fn figures() {
     let feed = Feed::new(other.admin(), "flows");
     let agent = feed.start(&account(&other), "one");
     let (kubeconfig, address) = (cluster.admin().kubeconfig().display(), agent.address("grpc"));
-    let line = format!("netenf review --kubeconfig '{kubeconfig}' -n shop --direct {address}");
+    let line =
+        format!("netenf review --kubeconfig '{kubeconfig}' -n shop --filter '' --direct {address}");
 
     let (first_frame, from_cluster) = measure_start(&tmux, &line, count);
     await_cache(&tmux);

@@ -75,7 +75,10 @@ pub(super) const PAGES: &[Page] = &[
     Page {
         verb: "review",
         flags: "namespace all-namespaces readonly plain",
-        examples: &[("Review the proposals of a namespace; press ? for the keys", "-n shop")],
+        examples: &[(
+            "Decide on the connections of a namespace; press ? for the keys",
+            "namespace/shop",
+        )],
     },
     Page {
         verb: "allow",

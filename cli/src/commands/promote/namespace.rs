@@ -5,7 +5,7 @@ use netenf_analysis::query::qualified_name;
 use netenf_api::Mode;
 use netenf_proposals::advice;
 use netenf_proposals::text::{Command, Subcommand, format_duration};
-use netenf_workflow::{Level, NamespacePlan, PromoteRequest, UnnamedServers};
+use netenf_workflow::{DEFAULT_TRIAL, Level, NamespacePlan, PromoteRequest, UnnamedServers};
 use serde::Serialize;
 
 use super::{Args, preflight_table};
@@ -16,11 +16,8 @@ use crate::output::{self, pluralize, report_advice};
 use crate::wiring::connections::{ConnectionJson, Undecided};
 use crate::wiring::denial_reports::DenialReports;
 use crate::wiring::namespace_report::print_checks;
-use crate::wiring::other_backend;
+use crate::wiring::namespace_step;
 use crate::wiring::session::Session;
-
-/// How long a trial lasts without `--revert-after`, in seconds.
-const TRIAL: i64 = 600;
 
 /// The output of `-o json`.
 #[derive(Serialize)]
@@ -51,12 +48,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<E
 
 fn open(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Session, CommandError> {
     let session = Session::open_for_change(global, "promote", args.dry_run.mode)?;
-    session.include_whole_namespace();
-    other_backend::refuse_promotion(
-        global.cluster.as_ref(),
-        &session.listing().objects,
-        namespace,
-    )?;
+    namespace_step::prepare_promotion(global, &session, namespace)?;
     Ok(session)
 }
 
@@ -268,7 +260,7 @@ fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
         None => is_in_files.then(|| {
             format!(
                 "the policies are suspended {} after the sync, unless you confirm",
-                format_duration(args.revert_after.unwrap_or(TRIAL))
+                format_duration(args.revert_after.unwrap_or(DEFAULT_TRIAL))
             )
         }),
     };
@@ -286,7 +278,7 @@ fn plan_protection(
 ) -> Result<(Session, NamespacePlan), CommandError> {
     let session = open(global, args, namespace)?;
     let traffic = session.expected_traffic(&args.state, global)?;
-    let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| TRIAL));
+    let revert_after = args.revert_after.or(global.cluster.as_ref().map(|_| DEFAULT_TRIAL));
     let request = PromoteRequest {
         revert_after,
         adds_default_deny: !args.no_default_deny,
@@ -363,8 +355,5 @@ fn with_same_flags(args: &Args, mut command: Command) -> Command {
 }
 
 fn time_after(seconds: i64) -> String {
-    // Rounded up to a minute, or each command would name another second.
-    let minute = clock::now().as_second().saturating_add(seconds) / 60 + 1;
-    let time = jiff::Timestamp::from_second(minute.saturating_mul(60));
-    output::format_time(time.unwrap_or(jiff::Timestamp::MAX))
+    output::format_time(netenf_workflow::minute_after(clock::now(), seconds))
 }

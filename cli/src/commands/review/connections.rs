@@ -91,7 +91,7 @@ impl<'a> Connections<'a> {
 }
 
 fn added_rules(session: &Session, command: &Command) -> Vec<Line> {
-    command.added_rules(|key| Some(&session.listing().find(key)?.object))
+    command.changed_rules(|key| Some(&session.listing().find(key)?.object))
 }
 
 fn require_done(outcome: &Outcome) -> Result<(), String> {

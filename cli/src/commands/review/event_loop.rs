@@ -8,9 +8,10 @@ use crossterm::event;
 use jiff::Timestamp;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
-use netenf_tui::{Effect, Job, Message, Model, Settings, Status, Tone, message_for, update};
+use netenf_tui::{Effect, Job, Message, Model, Settings, Start, Status, Tone, message_for, update};
 use ratatui::layout::Size;
 
+use super::namespaces::NamespaceReader;
 use super::saved::{SavedDecisions, Saver};
 use super::subscription::Subscription;
 use super::terminal::{self, Screen, Signals};
@@ -37,8 +38,9 @@ struct Review<'a> {
     screen: Option<Screen>,
     signals: &'a Signals,
     subscription: Subscription,
+    namespaces: NamespaceReader,
     saver: Saver,
-    /// Each job and dry run sends one message.
+    /// The messages of jobs, dry runs and `namespaces`.
     results: (Sender<Message>, Receiver<Message>),
     next_frame: Instant,
     ending: Option<Ending>,
@@ -68,6 +70,9 @@ pub(super) fn run(mut global: GlobalArgs, mut settings: Settings) -> Result<Exit
             Ending::Quit => return Ok(exit),
             Ending::Switch(next) => *next,
         };
+        if settings.start == Start::Connections {
+            settings.start = Start::Namespaces;
+        }
         settings.place = store::place(&global);
         settings.flags = global.kube.identity_flags();
         settings.namespace = global.selected_namespace().map(str::to_owned);
@@ -83,14 +88,17 @@ impl<'a> Review<'a> {
         signals: &'a Signals,
     ) -> Result<Self, CommandError> {
         let saved = SavedDecisions::open(&global)?;
+        let results = mpsc::channel();
+        let requirements = settings.requirements.clone();
         Ok(Self {
+            namespaces: NamespaceReader::start(global.clone(), requirements, results.0.clone()),
             model: Model::new(settings, saved.known.clone(), Size::ZERO, now()),
             screen: None,
             signals,
             subscription: Subscription::start(global.clone()),
             global,
             saver: Saver::start(saved),
-            results: mpsc::channel(),
+            results,
             next_frame: Instant::now(),
             ending: None,
         })
@@ -101,7 +109,9 @@ impl<'a> Review<'a> {
         loop {
             self.draw()?;
             event::poll(if has_backlog { Duration::ZERO } else { POLL_INTERVAL })?;
-            update(&mut self.model, Message::Tick(now()));
+            for effect in update(&mut self.model, Message::Tick(now())) {
+                self.perform(effect);
+            }
             // Keys come first, so that they apply to what the user saw.
             self.read_keys()?;
             if let Some(ending) = self.ending.take().or(self.signals.take().then_some(Ending::Quit))
@@ -164,7 +174,15 @@ impl<'a> Review<'a> {
 
     fn handle(&mut self, message: Message) {
         self.next_frame = Instant::now();
-        for effect in update(&mut self.model, message) {
+        if matches!(message, Message::Finished(_)) {
+            self.namespaces.reload(&self.global);
+        } else if matches!(message, Message::Store(_)) {
+            self.namespaces.on_object_changed();
+        }
+        let effects = update(&mut self.model, message);
+        // The last reading may answer a new query before an effect starts the next one.
+        self.namespaces.show(self.model.namespace_query());
+        for effect in effects {
             self.perform(effect);
         }
     }
@@ -174,6 +192,7 @@ impl<'a> Review<'a> {
             Effect::Watch(namespace) => {
                 self.global = store::in_namespace(&self.global, namespace.as_deref());
                 self.subscription = Subscription::start(self.global.clone());
+                self.namespaces.reload(&self.global);
             }
             Effect::FollowFlows => self.subscription.follow_flows(),
             Effect::SwitchContext(name) => self.switch_context(name),

@@ -6,13 +6,14 @@ use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_proposals::text::Advice;
 use netenf_store::{Resource, ResourceKey, StoreError};
 use netenf_tui::{Command, Job, Line, Outcome, Status, Tone, WritePlan};
-use netenf_workflow::{Level, Plan, StoreView as _, UserMessage};
+use netenf_workflow::{Level, NamespacePlan, Plan, StoreView as _, UserMessage};
 
-use super::store;
+use super::{namespace_job, store};
 use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{Reporter, connection_log};
 use crate::wiring::denial_reports::DenialReports;
+use crate::wiring::retry;
 use crate::wiring::session::Session;
 
 pub(super) fn run(global: &GlobalArgs, job: &Job) -> Outcome {
@@ -55,9 +56,18 @@ pub(super) fn tone(message: &UserMessage) -> Tone {
 
 /// Limits a command to the change that the user saw.
 fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) -> Outcome {
-    execute(&store::in_namespace(global, command.namespace()), dry_run, |session, global| {
+    let global = &store::in_namespace(global, command.namespace());
+    if command.is_for_namespace() {
+        return with_messages(global, |global, outcome| {
+            retry::on_status_change(|| {
+                *outcome = Outcome::default();
+                namespace_job::run(global, command, dry_run, outcome)
+            })
+        });
+    }
+    execute(global, dry_run, |session, global| {
         require_same(&command.objects, |key| Some(&session.find(key)?.object))?;
-        let plan = command.plan(session, || {
+        let NamespacePlan { plan, .. } = command.plan(session, || {
             session.expected_traffic(&crate::wiring::StateArgs::default(), global)
         })?;
         let starts_protecting = |object: &netenf_store::Resource| {
@@ -80,7 +90,7 @@ fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) 
 }
 
 /// Fails if the rules or the mode of an object are not those that the user saw.
-fn require_same<'a>(
+pub(super) fn require_same<'a>(
     shown: &[Resource],
     find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
 ) -> Result<(), StoreError> {
@@ -99,11 +109,8 @@ fn execute(
     dry_run: Option<DryRun>,
     make_plan: impl FnOnce(&Session, &GlobalArgs) -> Result<Plan, CommandError>,
 ) -> Outcome {
-    let (sender, messages) = mpsc::channel();
-    let global = &GlobalArgs { reporter: Reporter(Some(sender)), ..global.clone() };
-    connection_log::send_warnings_to(&global.reporter);
-    let mut outcome = Outcome::default();
-    let exit = Session::open_for_change(global, "review", dry_run).and_then(|session| {
+    with_messages(global, |global, outcome| {
+        let session = Session::open_for_change(global, "review", dry_run)?;
         let mut plan = make_plan(&session, global)?;
         plan.warnings.extend(plan.preflight_error());
         outcome.failed_checks.extend(plan.failed_checks().map(|(_, check)| check.name));
@@ -122,8 +129,19 @@ fn execute(
         outcome.lines.extend(results.map(|line| Tone::Plain.line(line)));
         global.reporter.send(plan.follow_ups);
         session.await_agent(global, exit)
-    });
-    match exit {
+    })
+}
+
+/// The outcome of `work`, which begins with the messages that it has reported.
+fn with_messages(
+    global: &GlobalArgs,
+    work: impl FnOnce(&GlobalArgs, &mut Outcome) -> Result<Exit, CommandError>,
+) -> Outcome {
+    let (sender, messages) = mpsc::channel();
+    let global = &GlobalArgs { reporter: Reporter(Some(sender)), ..global.clone() };
+    connection_log::send_warnings_to(&global.reporter);
+    let mut outcome = Outcome::default();
+    match work(global, &mut outcome) {
         Ok(Exit::Done) => outcome.status = Status::Done,
         Ok(Exit::Negative | Exit::Usage | Exit::Failed) => {}
         Err(error) => global.reporter.send([UserMessage::from(&error)]),

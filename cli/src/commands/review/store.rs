@@ -8,6 +8,8 @@ use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::wiring::session::local_user;
 
+const RESOURCES: [&str; 2] = ["workloadnetworkpolicyproposals", "workloadnetworkpolicies"];
+
 pub(super) fn place(global: &GlobalArgs) -> Place {
     match &global.cluster {
         Some(cluster) if cluster.context().is_empty() || global.kube.overrides_server() => {
@@ -49,12 +51,18 @@ pub(super) fn access(global: &GlobalArgs) -> Vec<StoreEvent> {
     user.map(StoreEvent::User).into_iter().chain(forbidden).collect()
 }
 
+/// Whether the API server says that the user may not list the proposals or the policies.
+pub(super) fn is_unreadable(global: &GlobalArgs) -> bool {
+    RESOURCES.iter().any(|plural| is_refused(global, "list", plural))
+}
+
 /// Whether the API server says that the user may change neither proposals nor policies.
 pub(super) fn is_forbidden(global: &GlobalArgs) -> bool {
+    RESOURCES.iter().all(|plural| is_refused(global, "update", plural))
+}
+
+fn is_refused(global: &GlobalArgs, verb: &str, plural: &str) -> bool {
     let Some(cluster) = &global.cluster else { return false };
-    ["workloadnetworkpolicyproposals", "workloadnetworkpolicies"].iter().all(|plural| {
-        let answer =
-            cluster.can("update", &format!("{plural}.{GROUP}"), global.selected_namespace());
-        matches!(answer, Ok(false))
-    })
+    let answer = cluster.can(verb, &format!("{plural}.{GROUP}"), global.selected_namespace());
+    matches!(answer, Ok(false))
 }

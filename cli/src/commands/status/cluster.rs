@@ -5,8 +5,10 @@ use std::collections::BTreeMap;
 use netenf_api::{GROUP, Gap};
 use netenf_client::{ClientError, Connection, version_skew};
 use netenf_store::Resource;
+use netenf_workflow::NamespaceStatus;
 use serde::Serialize;
 
+use super::namespaces::{self, NamespaceJson};
 use super::{Args, SHOWN, objects, report_problems, suspensions, unexpected_denials};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
@@ -24,6 +26,7 @@ struct Status<'a> {
     rights: Vec<(&'static str, bool)>,
     /// `None` if the user may not list objects.
     session: Option<Session>,
+    namespaces: Vec<NamespaceStatus>,
     unenforced: Option<String>,
 }
 
@@ -32,6 +35,7 @@ struct Status<'a> {
 struct StatusJson<'a> {
     #[serde(flatten)]
     flows: Option<&'a Flows>,
+    namespaces: Vec<NamespaceJson<'a>>,
     agent: AgentJson<'a>,
     platform: Option<&'a str>,
     context: &'a str,
@@ -53,17 +57,23 @@ struct AgentJson<'a> {
 pub(super) fn run(
     global: &GlobalArgs,
     cluster: &Connection,
+    only: Option<&str>,
     args: &Args,
 ) -> Result<Exit, CommandError> {
     let namespace = global.selected_namespace();
     let agent = AgentStatus::read(global, cluster)?;
     let rights = rights(cluster, namespace, &agent)?;
-    let session = rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
+    let mut session =
+        rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
+    let namespaces = match &mut session {
+        Some(session) => namespaces::read(session, global, only)?,
+        None => Vec::from_iter(namespace.map(NamespaceStatus::forbidden)),
+    };
     let unenforced = DenialReports::read(global).unenforced();
-    let status = Status { cluster, namespace, agent, rights, session, unenforced };
+    let status = Status { cluster, namespace, agent, rights, session, namespaces, unenforced };
     print(&match args.output {
         Some(JsonFormat::Json) => output::json(&Sorted(status.json()))?,
-        None => status.text(),
+        None => namespaces::text(&status.namespaces) + &status.text(),
     })?;
     status.agent.report_missing();
     Ok(if args.check { report_problems(&status.problems()) } else { Exit::Done })
@@ -170,6 +180,7 @@ impl Status<'_> {
         let leader = self.agent.leader.as_ref().ok();
         StatusJson {
             flows: self.agent.flows.as_ref(),
+            namespaces: namespaces::json(&self.namespaces),
             agent: AgentJson {
                 namespace: leader.map(|leader| leader.namespace.as_str()),
                 pod: leader.map(|leader| leader.pod.as_str()),

@@ -102,7 +102,7 @@ impl ObjectReference {
 }
 
 /// The name in `namespace/NAME`.
-pub(super) fn parse_namespace(text: &str) -> Option<&str> {
+pub(crate) fn parse_namespace(text: &str) -> Option<&str> {
     let (kind, name) = text.split_once('/')?;
     let is_name = !name.is_empty() && !name.contains('/');
     (is_name && ["namespace", "namespaces", "ns"].contains(&kind)).then_some(name)

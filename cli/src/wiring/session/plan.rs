@@ -68,23 +68,34 @@ impl Session {
         namespace: &str,
         mut plan: Plan,
     ) -> Result<Exit, CommandError> {
+        let (exit, lines) = self.write_for_namespace(namespace, &mut plan)?;
+        print(&lines.into_iter().map(|line| line + "\n").collect::<String>())?;
+        self.reporter.send(plan.follow_ups);
+        Ok(exit)
+    }
+
+    /// [`Self::write_plan`], which also returns a line for each kind of change.
+    pub(crate) fn write_for_namespace(
+        &self,
+        namespace: &str,
+        plan: &mut Plan,
+    ) -> Result<(Exit, Vec<String>), CommandError> {
         // Those of this level are about single objects.
         for messages in [&mut plan.notes, &mut plan.follow_ups] {
             messages.retain(|message| message.level != Level::Info);
         }
-        let exit = self.write_plan(&mut plan)?;
+        let exit = self.write_plan(plan)?;
         let mut counts = BTreeMap::<&str, usize>::new();
         for result in &plan.results {
             *counts.entry(&result.text).or_default() += 1;
         }
         let (name, dry) =
             (output::escaped_line(namespace), DryRunArgs { mode: self.dry_run }.suffix());
-        for (text, count) in counts {
+        let lines = counts.into_iter().map(|(text, count)| {
             let policies = if count == 1 { "policy" } else { "policies" };
-            print(&format!("namespace/{name}: {count} {policies} {text}{dry}\n"))?;
-        }
-        self.reporter.send(plan.follow_ups);
-        Ok(exit)
+            format!("namespace/{name}: {count} {policies} {text}{dry}")
+        });
+        Ok((exit, lines.collect()))
     }
 
     /// Reports the warnings of a plan, and asks the user to confirm `action` unless this is a dry run.

@@ -21,8 +21,14 @@ static NO_TABLES: Tables = Tables::new();
 
 impl Session {
     /// Lets it read the tables of all namespaces, in any of which an ID may be.
-    pub(crate) fn with_all_tables(self) -> Self {
-        Self { needs_all_tables: true, ..self }
+    pub(crate) fn with_all_tables(mut self) -> Self {
+        self.read_all_tables();
+        self
+    }
+
+    /// [`Self::with_all_tables`] for a borrowed session that has not read a table yet.
+    pub(crate) fn read_all_tables(&mut self) {
+        self.needs_all_tables = true;
     }
 
     /// The table of the selected namespace, or all. One that the installation lacks or that the user

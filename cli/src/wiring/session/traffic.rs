@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::violation_list;
-use netenf_api::Violation;
+use netenf_api::{Mode, Violation};
 use netenf_client::ClusterStore;
 use netenf_derive::declared::{Declarations, Declared};
 use netenf_learn::proposal::{LearningResult, ObservedEdge, Peer};
@@ -13,7 +13,7 @@ use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_loader::ClusterObjects;
 use netenf_objects::Index;
 use netenf_store::{Resource, ResourceKey};
-use netenf_workflow::{Level, UserMessage};
+use netenf_workflow::{Level, Plan, UserMessage};
 
 use super::Session;
 use crate::args::GlobalArgs;
@@ -144,6 +144,19 @@ impl Session {
                 error.describe(crate::output::place())
             ))],
         });
+    }
+
+    /// Reports what the policies that `plan` resumes would block.
+    pub(crate) fn report_resumed(
+        &self,
+        plan: &Plan,
+        read_traffic: impl FnOnce() -> Result<RecordedTraffic, CommandError>,
+    ) {
+        let protecting: Vec<_> =
+            plan.objects().filter(|object| object.mode() == Some(Mode::Protect)).collect();
+        if !protecting.is_empty() {
+            self.report_preflight(&protecting, read_traffic().as_ref());
+        }
     }
 
     /// The recorded and the declared traffic.

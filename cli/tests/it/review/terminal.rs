@@ -18,8 +18,9 @@ pub(super) fn review(tmux: &Tmux, variables: &str) {
     tmux.run(&format!(
         "USER=jane NETENF_TEST_NOW={NOW} {variables} netenf review --dir policies -n shop"
     ));
-    tmux.await_text("WORKLOAD");
+    tmux.await_text("OPEN-PODS");
     tmux.await_text("user: jane");
+    tmux.press_until("1", "WORKLOAD");
 }
 
 #[test]

@@ -13,38 +13,48 @@ impl Model {
     /// Whether the action makes a decision, or leads to a change of the store.
     pub(crate) fn is_change(&self, action: Action) -> bool {
         use Action::{Acknowledge, Demote, Edit, Note, Promote, Redo, Resolve, Undo, Write};
-        matches!(
-            action,
-            Edit | Note | Resolve | Write | Promote | Demote | Acknowledge | Undo | Redo
-        ) || (self.pane == Pane::Rules && matches!(action, Action::Toggle | Action::ToggleAll))
+        matches!(action, Action::Block | Action::SuspendNamespace)
+            || (self.tab == Tab::Connections && action == Action::ToggleAll)
+            || matches!(
+                action,
+                Edit | Note | Resolve | Write | Promote | Demote | Acknowledge | Undo | Redo
+            )
+            || (self.pane == Pane::Rules && matches!(action, Action::Toggle | Action::ToggleAll))
     }
 
     /// Whether the action has a meaning in the focused pane.
     pub(crate) fn applies(&self, action: Action) -> bool {
         use Action as A;
         let has_rows = self.pane != Pane::Detail;
+        let has_connections = matches!(self.tab, Tab::Connections | Tab::Violations);
         match action {
-            A::Open | A::Toggle | A::Filter | A::Sort | A::Reverse => has_rows,
-            A::ToggleAll | A::Range => has_rows && self.tab != Tab::Flows,
+            A::Open | A::Filter | A::Sort | A::Reverse => has_rows,
+            A::Toggle => has_rows && self.tab != Tab::Namespaces,
+            A::ToggleAll | A::Range => {
+                has_rows && !matches!(self.tab, Tab::Namespaces | Tab::Flows)
+            }
+            A::Block => self.tab == Tab::Connections,
             A::Edit | A::Note => self.pane == Pane::Rules,
-            A::Resolve => self.pane == Pane::Rules || self.tab == Tab::Violations,
+            A::Resolve => self.pane == Pane::Rules || has_connections,
             A::Demote => self.tab == Tab::Policies,
-            A::Acknowledge => self.tab == Tab::Violations,
-            A::Pause | A::Follow | A::Clear => !self.tab.has_rules(),
-            A::Promote
-            | A::Diff
+            A::Acknowledge => has_connections,
+            A::Pause | A::Follow | A::Clear => matches!(self.tab, Tab::Violations | Tab::Flows),
+            A::Promote => self.tab.has_rules() || self.tab.is_for_namespaces(),
+            A::Diff
             | A::Pager
             | A::Editor
             | A::NextPane
             | A::PreviousPane
             | A::Enlarge
             | A::Shrink => self.tab.has_rules(),
-            A::Copy => self.tab != Tab::Flows,
+            A::Copy => !matches!(self.tab, Tab::Namespaces | Tab::Flows),
             A::Write
             | A::Undo
             | A::Redo
             | A::Jump
             | A::Scope
+            | A::SuspendNamespace
+            | A::Namespaces
             | A::Proposals
             | A::Policies
             | A::Violations

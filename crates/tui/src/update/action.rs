@@ -2,7 +2,7 @@
 
 use netenf_proposals::text::pluralize;
 
-use super::{change, decide, navigate};
+use super::{change, decide, namespace, navigate};
 use crate::action::Action;
 use crate::command::Verb;
 use crate::dialog::{Control, Overlay, Question, Step, TextField};
@@ -21,7 +21,12 @@ pub(super) fn perform(model: &mut Model, action: Action) {
     if model.is_change(action) && model.running.is_some() {
         return model.notify(Tone::Warning, change::BUSY);
     }
-    dispatch(model, action);
+    if model.is_change(action) && model.namespaces.has_unseen_change {
+        return model.notify(Tone::Warning, "the row has just changed; press the key again");
+    }
+    if !dispatch_in_namespaces(model, action) {
+        dispatch(model, action);
+    }
 }
 
 /// Quits, after asking about pending decisions.
@@ -33,6 +38,18 @@ pub(super) fn quit(model: &mut Model) {
     let body = vec![Tone::Plain.line(format!("{count} not written. Keep for the next review?"))];
     let choices = vec![('y', "Keep", Step::Quit), ('D', "Discard", Step::DiscardAndQuit)];
     model.open_dialog("Quit", body, Control::buttons(choices));
+}
+
+/// Returns whether the action has a meaning of its own for namespaces and their connections.
+fn dispatch_in_namespaces(model: &mut Model, action: Action) -> bool {
+    match (model.tab, action) {
+        (Tab::Namespaces | Tab::Connections, Action::Promote) => namespace::take_next_step(model),
+        (Tab::Connections, Action::ToggleAll | Action::Resolve) => namespace::allow(model),
+        (Tab::Connections, Action::Acknowledge) => namespace::block_with_reason(model),
+        (Tab::Connections, Action::Quit) => model.tab = Tab::Namespaces,
+        _ => return false,
+    }
+    true
 }
 
 fn dispatch(model: &mut Model, action: Action) {
@@ -49,6 +66,8 @@ fn dispatch(model: &mut Model, action: Action) {
         Action::Note => decide::ask(model, "Note", Question::Note),
         Action::Resolve if pane == Pane::Rules => decide::resolve(model),
         Action::Resolve => change::check_selection(model, Verb::Allow),
+        Action::Block => namespace::block(model),
+        Action::SuspendNamespace => namespace::suspend(model),
         Action::Write => change::preview_write(model),
         Action::Promote => change::promote(model),
         Action::Demote => change::demote(model),
@@ -73,6 +92,7 @@ fn dispatch(model: &mut Model, action: Action) {
         Action::Pager => export_yaml(model, |yaml| Effect::Show(Viewer::Pager, yaml)),
         Action::Editor => export_yaml(model, |yaml| Effect::Show(Viewer::Editor, yaml)),
         Action::Scope => navigate::switch_scope(model),
+        Action::Namespaces => navigate::show_tab(model, Tab::Namespaces),
         Action::Proposals => navigate::show_tab(model, Tab::Proposals),
         Action::Policies => navigate::show_tab(model, Tab::Policies),
         Action::Violations => navigate::show_tab(model, Tab::Violations),

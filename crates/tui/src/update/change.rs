@@ -4,11 +4,12 @@
 
 use std::collections::BTreeSet;
 
+use jiff::SignedDuration;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{DemotionTarget, Resource, ResourceKind};
 use netenf_proposals::text::pluralize;
 
-use super::{decide, navigate};
+use super::{decide, namespace, navigate};
 use crate::action::Action;
 use crate::command::{Command, Job, Outcome, Status, Verb};
 use crate::dialog::{Control, Question, Step};
@@ -40,7 +41,9 @@ pub(super) fn preview_write(model: &mut Model) {
 
 pub(super) fn promote(model: &mut Model) {
     let Some(monitor) = for_selection(model, Verb::Promote(Mode::Monitor)) else { return };
-    let protect = Command::new(Verb::Promote(Mode::Protect), monitor.objects.clone(), Vec::new());
+    let mut protect =
+        Command::new(Verb::Promote(Mode::Protect), monitor.objects.clone(), Vec::new());
+    protect.requirements.clone_from(&model.settings.requirements);
     let mut body = vec![
         Tone::Plain.line("Monitor mode reports all other connections; protect mode denies them."),
     ];
@@ -104,10 +107,13 @@ pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outco
     if !matches!(control, Some(Control::Checking(awaited, _)) if *awaited == command) {
         return;
     }
+    if command.is_for_namespace() {
+        return show_namespace_preview(model, command, outcome);
+    }
     let (title, mut body) = (command.title(), outcome.lines);
     command.results = outcome.objects;
     if command.verb == Verb::Allow && outcome.status == Status::Done {
-        body.splice(0..0, command.added_rules(|key| model.objects.stored(key)));
+        body.splice(0..0, command.changed_rules(|key| model.objects.stored(key)));
         body.extend(selected_connection(model, &command));
     }
     body.push(model.settings.command_line(&command.arguments()));
@@ -121,6 +127,43 @@ pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outco
         Control::buttons(vec![('y', "Confirm", Step::Start(Job::Run(command)))])
     };
     model.open_dialog(title, body, control);
+}
+
+/// A change from the table of a namespace needs one key after its preview, and no typed text.
+fn show_namespace_preview(model: &mut Model, mut command: Command, outcome: Outcome) {
+    let (title, mut body) = (command.title(), namespace::evidence(model, &command));
+    // Warnings may fill more than the screen, so the results and the command come first.
+    let (results, others): (Vec<_>, Vec<_>) =
+        outcome.lines.into_iter().partition(|line| line.tone == Tone::Strong);
+    body.extend(results);
+    body.push(model.settings.command_line(&command.arguments()));
+    body.extend(others);
+    command.results = outcome.objects;
+    let control = if outcome.status != Status::Done || command.results.is_empty() {
+        let mut failed = outcome.failed_checks.into_iter().peekable();
+        let can_accept = failed.peek().is_some() && command.protects();
+        let accepting = failed.try_fold(command, Command::accepting).ok().filter(|_| can_accept);
+        let choice =
+            accepting.map(|command| ('A', "Accept the failed checks", Step::Check(command)));
+        Control::buttons(Vec::from_iter(choice))
+    } else if command.is_agreed {
+        let end = model.now.saturating_add(SignedDuration::from_secs(outcome.wait));
+        Control::Waiting(Job::Run(command).into(), end.unwrap_or(model.now))
+    } else if outcome.wait > 0 {
+        Control::buttons(vec![('y', "Confirm", Step::Agree(command))])
+    } else {
+        Control::buttons(vec![('y', "Confirm", Step::Start(Job::Run(command)))])
+    };
+    model.open_dialog(title, body, control);
+}
+
+/// Starts the job that the user has agreed to, once its wait is over.
+pub(super) fn start_after_wait(model: &mut Model) {
+    if let Some(Control::Waiting(job, end)) = model.dialog().map(|dialog| &dialog.control)
+        && *end <= model.now
+    {
+        start(model, Job::clone(job));
+    }
 }
 
 pub(super) fn start(model: &mut Model, job: Job) {
@@ -176,6 +219,9 @@ fn on_stored(model: &mut Model, job: Job) {
         Job::Run(command) => {
             model.list_mut(Pane::List).clear_marks();
             model.review.rules.clear_marks();
+            if command.is_for_namespace() {
+                model.namespaces.select_undecided(&command.connections);
+            }
             model.last_promotion = matches!(command.verb, Verb::Promote(_)).then_some(command);
         }
     }
@@ -204,7 +250,9 @@ fn show_failure(model: &mut Model, job: &Job, mut body: Vec<Line>) {
             body.push(Tone::Plain.line("Your decisions are kept."));
             choices.push(('d', "Show the diff", Step::PreviewWrite));
         }
-        Job::Run(_) if model.tab.has_rules() => navigate::show_diff(model),
+        Job::Run(command) if model.tab.has_rules() && !command.is_for_namespace() => {
+            navigate::show_diff(model)
+        }
         Job::Run(_) => {}
     }
     model.open_dialog(&format!("{} failed", job.title()), body, Control::buttons(choices));

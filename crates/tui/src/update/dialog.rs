@@ -49,7 +49,7 @@ fn answer(control: &mut Control, input: &Input) -> Option<Result<Step, String>> 
             field.edit(input);
             (*input == Input::Submit).then(|| question.clone().step(&field.text))
         }
-        Control::Checking(..) | Control::Running(_) => None,
+        Control::Checking(..) | Control::Waiting(..) | Control::Running(_) => None,
     }
 }
 
@@ -73,10 +73,14 @@ fn take(model: &mut Model, dialog: &Dialog, step: Step) -> Result<(), String> {
         Step::Decide(key, decisions) => decide::add(model, &key, decisions)?,
         Step::PreviewWrite => change::preview_write(model),
         Step::Check(command) => change::check(model, command),
-        Step::Start(_) if !dialog.is_drawn => {
+        Step::Start(_) | Step::Agree(_) if !dialog.is_drawn => {
             return Err("the key came before this dialog was shown; press it again".to_owned());
         }
         Step::Start(job) => change::start(model, job),
+        Step::Agree(mut command) => {
+            command.is_agreed = true;
+            change::check(model, command);
+        }
         Step::Quit => model.effects.push(Effect::Quit),
         Step::DiscardAndQuit => {
             model.objects.decisions = Decisions::default();

@@ -3,13 +3,13 @@
 use jiff::SignedDuration;
 use ratatui::layout::{Position, Rect};
 
+use super::namespace;
 use crate::dialog::Control;
 use crate::filter::Filter;
 use crate::layout;
 use crate::line::wrap;
 use crate::message::Effect;
 use crate::model::{Format, Link, Model, Pane, Place, Tab};
-use crate::row::Row;
 
 const DOUBLE_CLICK_TIME: SignedDuration = SignedDuration::from_millis(400);
 
@@ -19,7 +19,9 @@ const FOCUS_CLICK_TIME: SignedDuration = SignedDuration::from_millis(150);
 pub(super) fn open(model: &mut Model) {
     let list = model.list(model.pane);
     let Some(row) = list.selected() else { return };
-    if model.pane == Pane::List && model.tab.has_rules() {
+    if model.tab == Tab::Namespaces {
+        namespace::open(model);
+    } else if model.pane == Pane::List && model.tab.has_rules() {
         model.pane = Pane::Rules;
     } else {
         model.open_dialog("Evidence", row.describe(list.columns, model.now), Control::close());
@@ -33,6 +35,8 @@ pub(super) fn back(model: &mut Model) {
         list.clear_marks();
     } else if has_rows && !list.filter().text().is_empty() {
         list.set_filter(Filter::default());
+    } else if model.tab == Tab::Connections {
+        model.tab = Tab::Namespaces;
     } else {
         model.pane = if has_rows { Pane::List } else { Pane::Rules };
     }
@@ -78,12 +82,17 @@ pub(super) fn switch_scope(model: &mut Model) {
         model.settings.namespace.clone_from(&model.objects.namespace);
         return watch(model, None);
     }
-    let selected = model.list(Pane::List).selected().and_then(Row::object);
-    watch(model, model.settings.namespace.as_ref().or(selected.map(|key| &key.namespace)).cloned());
+    let namespace = model.settings.namespace.as_deref().or(model.current_namespace());
+    watch(model, namespace.map(str::to_owned));
 }
 
 pub(super) fn watch(model: &mut Model, namespace: Option<String>) {
     model.effects.push(Effect::Watch(namespace.clone()));
+    if let Some(name) = namespace.as_ref().filter(|_| model.tab == Tab::Connections)
+        && model.namespaces.open != namespace
+    {
+        model.namespaces.open(name.clone(), model.now);
+    }
     model.objects.reload(namespace, model.now);
     model.flows.reset();
     model.is_forbidden = false;

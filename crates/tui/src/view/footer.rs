@@ -1,5 +1,6 @@
 //! The last line: a prompt, or the most useful keys.
 
+use netenf_workflow::NamespaceStep;
 use ratatui::layout::Rect;
 
 use super::canvas::{Canvas, style};
@@ -51,7 +52,7 @@ fn dialog_hints(control: &Control) -> Vec<(&'static str, &'static str)> {
     match control {
         Control::Buttons { .. } => vec![("tab", "choose"), ("enter", "press"), cancel, scroll],
         Control::Text { .. } => vec![("enter", "continue"), cancel, scroll],
-        Control::Checking(..) => vec![cancel],
+        Control::Checking(..) | Control::Waiting(..) => vec![cancel],
         Control::Running(_) => vec![("esc", "close")],
     }
 }
@@ -63,6 +64,12 @@ fn pane_hints(model: &Model) -> Vec<(&str, &'static str)> {
             &[A::Toggle, A::Resolve, A::Edit, A::Promote, A::Back, A::Open, A::Diff]
         }
         (Pane::Detail, _) => &[A::Diff, A::Copy, A::Pager, A::Promote, A::Back],
+        (Pane::List, Tab::Namespaces) => {
+            &[A::Open, A::Promote, A::SuspendNamespace, A::Filter, A::Quit]
+        }
+        (Pane::List, Tab::Connections) => {
+            &[A::ToggleAll, A::Block, A::Promote, A::SuspendNamespace, A::Back]
+        }
         (Pane::List, Tab::Proposals | Tab::Policies) => {
             &[A::Open, A::Promote, A::Demote, A::Filter, A::Quit, A::Toggle, A::Diff]
         }
@@ -79,7 +86,11 @@ fn pane_hints(model: &Model) -> Vec<(&str, &'static str)> {
 
 /// The name of an action, or a more exact word for what it does in the focused pane.
 fn label(model: &Model, action: Action) -> &'static str {
+    let step = model.current_status().and_then(|status| status.step);
     let exact = [
+        (Action::Promote, model.tab.is_for_namespaces(), step.map_or("next", NamespaceStep::name)),
+        (Action::ToggleAll, model.tab == Tab::Connections, "allow"),
+        (Action::SuspendNamespace, true, "suspend"),
         (Action::Toggle, model.pane == Pane::Rules, "allow/refuse"),
         (Action::Toggle, model.tab == Tab::Flows, "pause"),
         (Action::Toggle, model.pane == Pane::List, "mark"),

@@ -39,19 +39,26 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>, area: Rect) {
 }
 
 pub(super) fn draw_tabs(model: &Model, canvas: &mut Canvas<'_>, area: Rect) {
-    let actions = [Action::Proposals, Action::Policies, Action::Violations, Action::Flows];
+    let actions = [
+        Action::Namespaces,
+        Action::Proposals,
+        Action::Policies,
+        Action::Violations,
+        Action::Flows,
+    ];
     let mut rest = area;
     for (tab, action) in Tab::ALL.into_iter().zip(actions) {
         let (key, name) = (model.config().keys.hint(action), tab.name());
         let label = if area.width < LABELS_WIDTH {
             format!(" {key} {name:.4} ")
-        } else if tab == Tab::Flows || model.tab_list(tab).total() == 0 {
+        } else if matches!(tab, Tab::Namespaces | Tab::Flows) || model.tab_list(tab).total() == 0 {
             format!(" {key} {name} ")
         } else {
             format!(" {key} {name} ({}) ", model.tab_list(tab).total())
         };
-        let style =
-            if tab == model.tab { style(Tone::Accent).reversed() } else { style(Tone::Plain) };
+        let is_shown =
+            tab == model.tab || (tab.is_for_namespaces() && model.tab.is_for_namespaces());
+        let style = if is_shown { style(Tone::Accent).reversed() } else { style(Tone::Plain) };
         rest = canvas.text(rest, &label, style);
     }
 }

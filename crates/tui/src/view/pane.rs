@@ -3,7 +3,7 @@
 use ratatui::layout::Rect;
 
 use super::canvas::Canvas;
-use super::{status, table};
+use super::{status, summary, table};
 use crate::layout::text_area;
 use crate::line::wrap;
 use crate::model::{Format, Model, Pane, Tab};
@@ -36,6 +36,7 @@ fn title(model: &Model, pane: Pane) -> String {
     let object = model.review.key.as_ref().map(|key| format!(" of {}/{}", key.namespace, key.name));
     let object = object.unwrap_or_default();
     match (pane, model.review.format) {
+        (Pane::List, _) if model.tab == Tab::Connections => summary::title(model) + &filter,
         (Pane::List, _) => format!("{}{filter}", model.tab.name()),
         (Pane::Rules, _) => format!("rules{filter}{object}"),
         (Pane::Detail, Format::Diff) => format!("diff{object}"),
@@ -48,6 +49,7 @@ fn remarks(model: &Model, pane: Pane) -> Vec<String> {
     let (list, flows, violations) = (model.list(pane), &model.flows, &model.objects.violations);
     let paused = |count| format!("PAUSED +{count}");
     let mut remarks = match model.tab {
+        Tab::Namespaces | Tab::Connections => Vec::new(),
         Tab::Proposals | Tab::Policies => {
             let count = model.review.new_rules;
             vec![

@@ -8,6 +8,7 @@ use crate::dialog::{Button, Control, Dialog, Overlay};
 use crate::layout::{self, cells, split_bottom, split_left, split_top, text_area};
 use crate::line::{Tone, width};
 use crate::model::Model;
+use crate::row::age;
 
 /// A narrower dialog has no room for space around its buttons.
 const PADDED_BUTTONS_WIDTH: u16 = 60;
@@ -34,6 +35,11 @@ fn draw_dialog(model: &Model, canvas: &mut Canvas<'_>, dialog: &Dialog) {
             canvas.field(last, "> ", &field.text, Tone::Plain);
         }
         Control::Checking(_, since) => canvas.lines(last, &waiting("checking", *since)),
+        Control::Waiting(_, end) => {
+            let text =
+                format!("waiting {} for late reports of blocked connections", age(model.now, *end));
+            canvas.lines(last, &[Tone::Plain.line(text)]);
+        }
         Control::Running(since) => canvas.lines(last, &waiting("writing", *since)),
     }
 }

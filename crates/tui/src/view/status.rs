@@ -69,22 +69,25 @@ pub(super) fn without_rows(model: &Model, pane: Pane) -> Vec<Line> {
 
 fn empty_list(model: &Model) -> Vec<Line> {
     let next = match (model.tab, &model.settings.place) {
-        (Tab::Proposals, Place::Folder(_)) => {
+        (Tab::Namespaces | Tab::Connections | Tab::Proposals, Place::Folder(_)) => {
             "To learn some: kubectl netenf learn --input-file FILE"
         }
         (Tab::Flows, Place::Folder(_)) => {
             "Live flows need a cluster. For a recording: kubectl netenf flows --input-file FILE"
         }
-        (Tab::Proposals | Tab::Flows, Place::Context(_) | Place::Server(_)) => {
-            "To check that the agent gets flows: kubectl netenf status"
-        }
+        (
+            Tab::Namespaces | Tab::Connections | Tab::Proposals | Tab::Flows,
+            Place::Context(_) | Place::Server(_),
+        ) => "To check that the agent gets flows: kubectl netenf status",
         (Tab::Policies, _) => "Promote a proposal to get one.",
         (Tab::Violations, _) => "For acknowledged ones: kubectl netenf violations --acknowledged",
     };
     let (name, scope) = (model.tab.name(), model.config().keys.hint(Action::Scope));
     let reason = match &model.objects.namespace {
-        Some(namespace) => format!("No {name} in {namespace}; {scope} shows all namespaces."),
-        None => format!("No {name}."),
+        Some(namespace) if !model.tab.is_for_namespaces() => {
+            format!("No {name} in {namespace}; {scope} shows all namespaces.")
+        }
+        Some(_) | None => format!("No {name}."),
     };
     vec![Tone::Strong.line(reason), Tone::Plain.line(next)]
 }

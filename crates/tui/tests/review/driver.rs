@@ -1,13 +1,13 @@
 //! A review of the fixtures without a terminal.
 
 use jiff::{SignedDuration, Timestamp};
-use netenf_analysis::preflight::CheckName;
+use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::{Direction, Protocol, WorkloadNetworkPolicyProposal};
 use netenf_proposals::fixture;
 use netenf_proposals::lifecycle::Resource;
 use netenf_tui::{
     Command, Effect, Filter, Flow, FlowEvent, Job, Message, Model, Outcome, Pending, Place,
-    Settings, Status, StoreEvent, Tone, Verdict, message_for, screenshot, update,
+    Settings, Start, Status, StoreEvent, Tone, Verdict, message_for, screenshot, update,
 };
 use ratatui::crossterm::event::{
     Event, KeyCode, KeyEvent, KeyModifiers, MouseEvent, MouseEventKind,
@@ -24,6 +24,8 @@ pub(crate) fn settings(config: &str) -> Settings {
     Settings {
         place: Place::Context("staging".to_owned()),
         namespace: Some("shop".to_owned()),
+        start: Start::Objects,
+        requirements: Requirements::default(),
         filter: Filter::default(),
         flags: Vec::new(),
         contexts: vec!["staging".to_owned(), "prod-eu".to_owned()],
@@ -54,6 +56,7 @@ pub(crate) fn outcome(is_success: bool, line: &str) -> Outcome {
         lines: vec![Tone::Plain.line(line)],
         failed_checks: [].into(),
         objects: Vec::new(),
+        wait: 0,
     }
 }
 

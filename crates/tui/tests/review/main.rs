@@ -7,6 +7,7 @@ mod decisions;
 mod dialogs;
 mod driver;
 mod live;
+mod namespaces;
 mod navigation;
 mod random;
 mod safety;

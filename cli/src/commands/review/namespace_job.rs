@@ -1,0 +1,152 @@
+//! Plans and writes the steps of a namespace, and the decisions in its table of connections.
+
+use netenf_analysis::query::qualified_name;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
+use netenf_tui::{Command, Line, Outcome, Status, Tone};
+use netenf_workflow::{Level, NamespacePlan, NamespaceStep, Plan, StoreView as _, UserMessage};
+
+use super::job;
+use crate::args::{DryRun, GlobalArgs};
+use crate::error::{CommandError, Exit};
+use crate::output::{list_some, pluralize};
+use crate::wiring::denial_reports::DenialReports;
+use crate::wiring::namespace_report::check_lines;
+use crate::wiring::session::Session;
+use crate::wiring::{StateArgs, namespace_step};
+
+/// The most undecided connections that a refusal names.
+const MAX_NAMED: usize = 5;
+
+/// Plans the command and writes it, or only checks it in a dry run.
+pub(super) fn run(
+    global: &GlobalArgs,
+    command: &Command,
+    dry_run: Option<DryRun>,
+    outcome: &mut Outcome,
+) -> Result<Exit, CommandError> {
+    let mut session = Session::open_for_change(global, "review", dry_run)?;
+    let step = command.step();
+    match step {
+        Some((namespace, NamespaceStep::Monitor | NamespaceStep::Protect)) => {
+            namespace_step::prepare_promotion(global, &session, namespace)?;
+        }
+        Some((_, NamespaceStep::Confirm | NamespaceStep::Suspend | NamespaceStep::Resume)) => {}
+        None => session.read_all_tables(),
+    }
+    let read_traffic = || session.expected_traffic(&StateArgs::default(), global);
+    let mut result = command.plan(&session, read_traffic)?;
+    if let Some((namespace, step)) = step {
+        let is_checked = matches!(step, NamespaceStep::Protect | NamespaceStep::Confirm);
+        if is_checked
+            && (!result.undecided.is_empty() || result.plan.failed_checks().next().is_some())
+        {
+            refuse(&result, outcome);
+            return Ok(Exit::Negative);
+        }
+        let checks = check_lines(&result).into_iter();
+        outcome.lines.extend(checks.map(|line| Tone::Plain.line(line)));
+        add_warnings((global, &session), (namespace, step), &mut result, outcome);
+    }
+    let mut plan = result.plan;
+    outcome.objects = plan.objects().cloned().collect();
+    if dry_run.is_some() {
+        let mut planned = command.clone();
+        planned.results.clone_from(&outcome.objects);
+        outcome.lines.extend(planned.changed_rules(|key| Some(&session.find(key)?.object)));
+    } else if !matches!(step, Some((_, NamespaceStep::Suspend))) {
+        require_shown(command, &plan)?;
+    }
+    let exit = match step {
+        Some((namespace, _)) => {
+            let (exit, lines) = session.write_for_namespace(namespace, &mut plan)?;
+            outcome.lines.splice(0..0, lines.into_iter().map(|line| Tone::Strong.line(line)));
+            exit
+        }
+        None => session.write_plan(&mut plan)?,
+    };
+    if session.has_written() {
+        outcome.status = Status::Stored;
+    }
+    // A suspension that leaves some policies in force is still offered for the others.
+    if dry_run.is_some() && !outcome.objects.is_empty() {
+        outcome.status = Status::Done;
+    }
+    global.reporter.send(plan.follow_ups);
+    Ok(session.await_agent_quietly(global, exit)?.0)
+}
+
+/// Says what stands in the way. Failed checks can only be accepted once all is decided.
+fn refuse(result: &NamespacePlan, outcome: &mut Outcome) {
+    let undecided = &result.undecided;
+    if undecided.is_empty() && result.plan.operations.is_empty() {
+        outcome.failed_checks.extend(result.plan.failed_checks().map(|(_, check)| check.name));
+    } else {
+        let count = pluralize(undecided.len(), "connection");
+        outcome.lines.push(Tone::Bad.line(format!("Decide on {count} first:")));
+    }
+    let named = undecided
+        .iter()
+        .take(MAX_NAMED)
+        .map(|connection| Tone::Plain.line(format!("  {connection}: {}", connection.evidence())));
+    let checks = check_lines(result).into_iter().map(heading_or_text);
+    outcome.lines.extend(named.chain(checks));
+}
+
+fn heading_or_text(line: String) -> Line {
+    if line.starts_with(' ') { Tone::Plain.line(line) } else { Tone::Warning.line(line) }
+}
+
+/// Adds what the command of the step reports or offers beside its plan.
+fn add_warnings(
+    (global, session): (&GlobalArgs, &Session),
+    (namespace, step): (&str, NamespaceStep),
+    result: &mut NamespacePlan,
+    outcome: &mut Outcome,
+) {
+    let offer = |text: String, flag: &str| -> UserMessage {
+        let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), flag]);
+        Level::Note.message(text).with_hint(advice!["to change that, run ", command])
+    };
+    let plan = &mut result.plan;
+    if !result.unnamed_servers.is_empty() {
+        let names = result.unnamed_servers.iter().map(|unnamed| qualified_name(&unnamed.workload));
+        let text = format!("outside servers of {} are known only by address", list_some(names, 5));
+        plan.notes.push(offer(text, "--dns-proxy"));
+    }
+    if !result.discovering.is_empty() {
+        let names = list_some(result.discovering.iter().map(qualified_name), 5);
+        plan.notes
+            .push(offer(format!("{names} will reach only today's targets"), "--future-targets"));
+    }
+    match step {
+        NamespaceStep::Monitor | NamespaceStep::Suspend => {}
+        NamespaceStep::Protect => {
+            plan.warnings.extend(DenialReports::read(global).warnings());
+            if plan.objects().any(netenf_proposals::lifecycle::has_time_limit) {
+                let text = "This starts a trial. Unless you confirm it, monitor mode returns.";
+                outcome.lines.insert(0, Tone::Plain.line(text));
+            }
+        }
+        NamespaceStep::Confirm => {
+            let reports = DenialReports::read(global);
+            plan.warnings.extend(reports.warnings());
+            // The review waits between its last dry run and the change.
+            if session.is_dry_run() {
+                let store = (global, session);
+                outcome.wait =
+                    namespace_step::wait_before_confirming(store, &reports, namespace, None, plan);
+            }
+        }
+        NamespaceStep::Resume => {
+            let traffic = || session.expected_traffic(&StateArgs::default(), global);
+            session.report_resumed(plan, traffic);
+        }
+    }
+}
+
+/// Fails if the plan writes an object, or a rule, that the preview did not have.
+fn require_shown(command: &Command, plan: &Plan) -> Result<(), CommandError> {
+    let planned: Vec<_> = plan.objects().cloned().collect();
+    Ok(job::require_same(&planned, |key| command.results.iter().find(|shown| shown.key() == *key))?)
+}

@@ -1,0 +1,62 @@
+//! The list of namespaces with which `status` begins. The review opens on the same one.
+
+use netenf_analysis::preflight::Requirements;
+use netenf_workflow::NamespaceStatus;
+use serde::Serialize;
+
+use crate::args::GlobalArgs;
+use crate::clock;
+use crate::error::CommandError;
+use crate::output::{self, Table};
+use crate::wiring::namespace_list::NamespaceList;
+use crate::wiring::session::Session;
+
+/// A namespace in `-o json`.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct NamespaceJson<'a> {
+    name: &'a str,
+    state: &'static str,
+    until: Option<String>,
+    undecided: Option<usize>,
+    open_pods: Option<usize>,
+    next: Option<&'static str>,
+}
+
+/// All namespaces, or `only` one.
+pub(super) fn read(
+    session: &mut Session,
+    global: &GlobalArgs,
+    only: Option<&str>,
+) -> Result<Vec<NamespaceStatus>, CommandError> {
+    Ok(NamespaceList::read(session, global, &Requirements::default(), only)?.statuses().to_vec())
+}
+
+/// The table and an empty line; nothing without namespaces.
+pub(super) fn text(namespaces: &[NamespaceStatus]) -> String {
+    let mut table = Table::new(&["NAMESPACE", "STATE", "UNDECIDED", "OPEN-PODS", "NEXT"]);
+    let count =
+        |count: Option<usize>| count.map_or_else(|| "-".to_owned(), |count| count.to_string());
+    for status in namespaces {
+        table.row(vec![
+            status.name.clone(),
+            status.state.describe(clock::now()),
+            count(status.undecided),
+            count(status.open_pods),
+            status.next().unwrap_or("-").to_owned(),
+        ]);
+    }
+    if table.is_empty() { String::new() } else { table.text(true) + "\n" }
+}
+
+pub(super) fn json(namespaces: &[NamespaceStatus]) -> Vec<NamespaceJson<'_>> {
+    let all = namespaces.iter().map(|status| NamespaceJson {
+        name: &status.name,
+        state: status.state.name(),
+        until: status.state.until().map(output::format_time),
+        undecided: status.undecided,
+        open_pods: status.open_pods,
+        next: status.next(),
+    });
+    all.collect()
+}

@@ -1,0 +1,140 @@
+//! Opens a namespace, decides on its connections, and takes its next step.
+
+use netenf_proposals::text::pluralize;
+use netenf_workflow::{ConnectionState, ConnectionStatus, NamespaceState, NamespaceStep, Opening};
+
+use super::{change, navigate};
+use crate::action::Action;
+use crate::command::{Command, Scope, Verb};
+use crate::dialog::{Control, Question};
+use crate::line::{Line, Tone};
+use crate::message::NamespaceEvent;
+use crate::model::{Model, Tab};
+
+/// The reason that is stored if the user gives none.
+const UNWANTED: &str = "unwanted";
+
+pub(super) fn on_event(model: &mut Model, event: NamespaceEvent) {
+    let before = model.target();
+    match event {
+        NamespaceEvent::Listed(statuses) => {
+            model.namespaces.set_statuses(statuses, model.objects.namespace.as_deref());
+        }
+        NamespaceEvent::Connections(name, all) => model.namespaces.set_connections(&name, all),
+        NamespaceEvent::Failed(error, retry_in) => {
+            model.notices.log(&Tone::Bad.line(&error), model.now);
+            model.namespaces.connections_link.fail(error.clone(), retry_in, model.now);
+            model.namespaces.link.fail(error, retry_in, model.now);
+        }
+    }
+    model.namespaces.has_unseen_change |= model.target() != before;
+}
+
+/// The other tabs follow, unless they show all namespaces.
+pub(super) fn open(model: &mut Model) {
+    let Some(status) = model.current_status() else { return };
+    let name = status.name.clone();
+    if status.state == NamespaceState::Forbidden {
+        return model.notify(Tone::Warning, format!("you may not read the policies of {name}"));
+    }
+    model.namespaces.open(name.clone(), model.now);
+    model.tab = Tab::Connections;
+    if model.objects.namespace.as_ref().is_some_and(|shown| *shown != name) {
+        navigate::watch(model, Some(name));
+    }
+}
+
+pub(super) fn take_next_step(model: &mut Model) {
+    let Some(status) = model.current_status() else { return };
+    let name = status.name.clone();
+    let Some(step) = status.step else {
+        return model.notify(Tone::Plain, format!("{name} has no next step"));
+    };
+    let mut pending = model.objects.decisions.pending().keys();
+    if let Some(key) = pending.find(|key| key.namespace == name) {
+        let write = model.config().keys.hint(Action::Write);
+        let text = format!("{key} has pending decisions; press {write} first");
+        return model.notify(Tone::Warning, text);
+    }
+    let mut command = Command::in_namespace(Verb::Step(step), name, Vec::new());
+    command.requirements.clone_from(&model.settings.requirements);
+    change::check(model, command);
+}
+
+pub(super) fn suspend(model: &mut Model) {
+    let Some(name) = model.current_namespace().map(str::to_owned) else {
+        return model.notify(Tone::Warning, "select a namespace first");
+    };
+    let verb = Verb::Step(NamespaceStep::Suspend);
+    change::check(model, Command::in_namespace(verb, name, Vec::new()));
+}
+
+/// Allows the selected connections in the narrowest way. A wider one is only taken for one of them.
+pub(super) fn allow(model: &mut Model) {
+    let Some((command, connections)) = for_selection(model, Verb::Allow, ConnectionState::Allowed)
+    else {
+        return;
+    };
+    match &connections[..] {
+        [ConnectionStatus { opening: Opening::Network, .. }] => {
+            let body = evidence(model, &command);
+            model.open_dialog(command.title(), body, Control::ask(Question::Networks(command)));
+        }
+        [ConnectionStatus { opening: Opening::Any | Opening::AnyCaller, .. }] => {
+            change::check(model, command.by(Scope::Any));
+        }
+        _ => change::check(model, command),
+    }
+}
+
+pub(super) fn block(model: &mut Model) {
+    if let Some(mut command) = blocking(model) {
+        UNWANTED.clone_into(&mut command.reason);
+        change::check(model, command);
+    }
+}
+
+pub(super) fn block_with_reason(model: &mut Model) {
+    if let Some(command) = blocking(model) {
+        let body = evidence(model, &command);
+        model.open_dialog(command.title(), body, Control::ask(Question::Reason(command)));
+    }
+}
+
+/// Names the connections of a command, wherever the cursor is by now.
+pub(super) fn evidence(model: &Model, command: &Command) -> Vec<Line> {
+    let known = command.connections.iter().filter_map(|id| model.namespaces.connection(id));
+    let line = |ConnectionStatus { client, server, ports, evidence, .. }: &ConnectionStatus| {
+        Tone::Strong.line(format!("{client} -> {server} {ports}: {evidence}"))
+    };
+    known.map(line).collect()
+}
+
+/// Rules are only removed for a connection that was shown as allowed.
+fn blocking(model: &mut Model) -> Option<Command> {
+    let (mut command, connections) =
+        for_selection(model, Verb::Acknowledge, ConnectionState::KeptBlocked)?;
+    if connections.iter().any(|connection| connection.state == ConnectionState::Allowed) {
+        command.verb = Verb::Block;
+    }
+    Some(command)
+}
+
+/// The command for the marked or selected connections that lack the `wanted` state.
+fn for_selection(
+    model: &mut Model,
+    verb: Verb,
+    wanted: ConnectionState,
+) -> Option<(Command, Vec<ConnectionStatus>)> {
+    let (name, rows) = (model.namespaces.open.clone()?, model.namespaces.connections.targets());
+    let selected = rows.iter().filter_map(|row| model.namespaces.connection(row.connection()?));
+    let connections: Vec<_> =
+        selected.filter(|connection| connection.state != wanted).cloned().collect();
+    if connections.is_empty() {
+        let text = format!("{} already {}", pluralize(rows.len(), "connection"), wanted.name());
+        model.notify(Tone::Plain, text);
+        return None;
+    }
+    let ids = connections.iter().map(|connection| connection.id.clone()).collect();
+    Some((Command::in_namespace(verb, name, ids), connections))
+}

@@ -1,0 +1,195 @@
+use netenf_analysis::preflight::CheckName;
+use netenf_proposals::fixture;
+use netenf_tui::{
+    Effect, Message, NamespaceEvent, NamespaceQuery, Outcome, Pending, Settings, Start, screenshot,
+};
+use netenf_workflow::{
+    ConnectionState, ConnectionStatus, NamespaceState, NamespaceStatus, NamespaceStep, Opening,
+};
+use ratatui::crossterm::event::{Event, KeyCode};
+use rstest::rstest;
+
+use crate::driver::{Driver, outcome, settings};
+
+const NOTHING: [&str; 0] = [];
+
+fn status(name: &str, state: NamespaceState, step: Option<NamespaceStep>) -> NamespaceStatus {
+    let undecided = Some(if name == "shop" { 2 } else { 0 });
+    let is_closed = matches!(state, NamespaceState::Trial(_) | NamespaceState::Protected);
+    let open_pods = Some(if is_closed { 0 } else { 3 });
+    NamespaceStatus { name: name.to_owned(), state, undecided, open_pods, step }
+}
+
+fn statuses() -> Vec<NamespaceStatus> {
+    use NamespaceState as State;
+    use NamespaceStep as Step;
+    let time = |text: &str| text.parse().ok();
+    let monitoring = State::Monitoring { missing_time: 7200, until: time("2026-09-03T14:00:00Z") };
+    vec![
+        status("blog", State::Open, Some(Step::Monitor)),
+        status("chat", monitoring, Some(Step::Protect)),
+        status("mail", State::Trial(time("2026-09-03T12:09:00Z")), Some(Step::Confirm)),
+        status("pay", State::Protected, None),
+        status("shop", State::Ready, Some(Step::Protect)),
+        NamespaceStatus::forbidden("vault"),
+        status("wiki", State::Suspended, Some(Step::Resume)),
+    ]
+}
+
+fn connection(port: u16, state: ConnectionState) -> ConnectionStatus {
+    ConnectionStatus {
+        id: format!("c{port}"),
+        client: "shop/deployment/web".to_owned(),
+        server: "shop/statefulset/db".to_owned(),
+        ports: format!("{port}/TCP"),
+        state,
+        evidence: "seen 3 times".to_owned(),
+        opening: Opening::Narrowest,
+    }
+}
+
+fn connections() -> Vec<ConnectionStatus> {
+    use ConnectionState::{Allowed, KeptBlocked, Undecided};
+    let all = [(81, Undecided), (82, Undecided), (83, KeptBlocked), (84, Allowed)];
+    all.map(|(port, state)| connection(port, state)).into()
+}
+
+fn listed() -> Driver {
+    let settings = Settings { start: Start::Namespaces, ..settings("") };
+    let mut review = Driver::loading(settings, Pending::new());
+    review.event(Event::Resize(80, 14)).list();
+    review.send(Message::Namespaces(NamespaceEvent::Listed(statuses())));
+    review
+}
+
+fn opened() -> Driver {
+    let mut review = listed();
+    review.press("enter").connections(connections());
+    review
+}
+
+impl Driver {
+    fn connections(&mut self, all: Vec<ConnectionStatus>) -> &mut Self {
+        self.send(Message::Namespaces(NamespaceEvent::Connections("shop".to_owned(), all)))
+    }
+
+    /// Ends the last dry run with a change, which has to wait for these seconds.
+    fn planned(&mut self, wait: i64) -> &mut Self {
+        let planned =
+            Outcome { objects: vec![fixture::policy().into()], wait, ..outcome(true, "") };
+        self.send(Message::Checked(self.last_dry_run().unwrap(), planned))
+    }
+}
+
+#[test]
+fn pictures() {
+    insta::assert_snapshot!([listed(), opened()].map(|review| screenshot(&review.model)).concat());
+}
+
+#[rstest]
+#[case("g p", "promote namespace/blog")]
+#[case("p", "promote --protect namespace/shop")]
+#[case("k k p", "confirm namespace/mail")]
+#[case("G p", "promote --resume namespace/wiki")]
+#[case("k X", "demote --suspend namespace/pay")]
+#[case("3 X", "demote --suspend namespace/shop")]
+fn a_step_runs_the_command_that_it_shows(#[case] keys: &str, #[case] command: &str) {
+    let mut review = listed();
+    review.press(keys).planned(0).shows(&format!("$ kubectl netenf {command} --context staging"));
+    assert_eq!(review.press("y").started(), [command]);
+}
+
+#[rstest]
+#[case("a", "allow c81 -n shop")]
+#[case("j j a", "allow c83 -n shop")]
+#[case("v G a", "allow c81 c82 c83 -n shop")]
+#[case("b", "ack c81 --reason=unwanted -n shop")]
+#[case("A old enter", "ack c81 --reason=old -n shop")]
+#[case("G b", "ack --remove-rules c84 --reason=unwanted -n shop")]
+fn a_decision_runs_the_command_that_it_shows(#[case] keys: &str, #[case] command: &str) {
+    let mut review = opened();
+    review.press(keys).planned(0).shows(&format!("$ kubectl netenf {command}"));
+    assert_eq!(review.press("y").started(), [command]);
+}
+
+#[test]
+fn a_decision_moves_the_cursor_to_the_next_undecided_connection() {
+    let mut review = opened();
+    review.press("a").planned(0).press("y").finished(true);
+    assert_eq!(
+        review.press("b").planned(0).press("y").started()[1],
+        "ack c82 --reason=unwanted -n shop"
+    );
+}
+
+#[test]
+fn a_row_that_takes_the_place_of_the_shown_one_is_not_decided() {
+    let mut review = opened();
+    review.send(Message::Drawn).connections(connections().split_off(1));
+    review.event(Event::Key(KeyCode::Char('a').into())).shows("the row has just changed");
+    assert_eq!(review.last_dry_run(), None);
+}
+
+#[test]
+fn the_cursor_and_the_preview_stay_with_their_connection() {
+    let dropped = |port| connection(port, ConnectionState::Dropped);
+    let mut review = opened();
+    review.connections([vec![dropped(80)], connections()].concat()).press("a").planned(0);
+    review.connections(vec![dropped(79)]).shows("db 81/TCP: seen 3 times");
+    assert_eq!(review.press("y").started(), ["allow c81 -n shop"]);
+}
+
+#[test]
+fn a_confirmation_waits_for_late_flows_and_can_be_cancelled() {
+    let waiting = || {
+        let mut review = listed();
+        review.press("k k p").planned(60).press("y").planned(60).wait(59).shows("waiting 1s");
+        review
+    };
+    assert_eq!(waiting().started(), NOTHING);
+    assert_eq!(waiting().press("esc").wait(1).started(), NOTHING);
+    assert_eq!(waiting().wait(1).started(), ["confirm namespace/mail"]);
+}
+
+#[test]
+fn failed_checks_are_only_accepted_by_their_own_key() {
+    let mut review = listed();
+    assert_eq!(review.press("p").checked(&[CheckName::Window]).press("y").started(), NOTHING);
+    let started = review.press("A").planned(0).press("y").started();
+    assert_eq!(started, ["promote --protect namespace/shop --accept=window"]);
+}
+
+#[test]
+fn only_what_is_shown_is_read() {
+    let query = |open: Option<&str>| Some(NamespaceQuery { open: open.map(str::to_owned) });
+    let mut review = listed();
+    assert_eq!(review.press("j enter").shows("may not read").model.namespace_query(), query(None));
+    assert_eq!(review.press("g enter").model.namespace_query(), query(Some("blog")));
+    assert_eq!(review.effects, [Effect::Watch(Some("blog".to_owned()))]);
+    review.connections(connections()).hides("81/TCP");
+    assert_eq!(review.press("1").model.namespace_query(), None);
+}
+
+#[test]
+fn read_only_mode_changes_no_namespace() {
+    assert_eq!(opened().press("r a b A p X esc p X").effects, []);
+}
+
+#[test]
+fn text_from_the_cluster_is_escaped() {
+    let mut hostile = connection(81, ConnectionState::Undecided);
+    (hostile.server, hostile.evidence) = ("a\u{1b}[2J".to_owned(), "b\u{7}\n".to_owned());
+    let mut review = opened();
+    for keys in ["", "a"] {
+        review.connections(vec![hostile.clone()]).press(keys);
+        if review.last_dry_run().is_some() {
+            review.planned(0);
+        }
+        review.shows(r"a\u{1b}[2J 81/TCP: b\u{7}");
+    }
+}
+
+#[test]
+fn a_configuration_keeps_its_keys() {
+    Driver::with_config("keys.promote = ['b']").press("b").shows("[ Promote ]");
+}

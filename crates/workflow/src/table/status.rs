@@ -1,0 +1,203 @@
+//! The rows of one namespace with their decisions, including those that no policy denies.
+
+use std::collections::BTreeMap;
+
+use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
+use netenf_api::{Provenance, RuleEvidence};
+use netenf_learn::wording::{list_some, pluralize};
+use netenf_proposals::connection::{ConnectionKey, Opening};
+use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::render;
+
+use super::{Connection, Entry, Row, Table};
+
+/// A connection of a namespace, and what was decided about it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ConnectionStatus {
+    /// What `allow` and `ack` take.
+    pub id: String,
+    /// The name of the client.
+    pub client: String,
+    /// The name of the server.
+    pub server: String,
+    /// The port and the protocol, or the number of ports and the first ones.
+    pub ports: String,
+    /// What was decided.
+    pub state: ConnectionState,
+    /// Why it is known.
+    pub evidence: String,
+    /// The narrowest way to allow it.
+    pub opening: Opening,
+}
+
+/// What was decided about a connection, in the order of a list.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum ConnectionState {
+    /// A policy has dropped it, and nobody has decided.
+    Dropped,
+    /// Protect mode would block it, and nobody has decided.
+    Undecided,
+    /// Only another namespace denies it, and nobody has decided there.
+    OtherEnd,
+    /// A person keeps it blocked.
+    KeptBlocked,
+    /// No proposal or policy denies it.
+    Allowed,
+}
+
+impl ConnectionState {
+    /// The state in a list.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Dropped | Self::Undecided => "undecided",
+            Self::OtherEnd => "other end",
+            Self::KeptBlocked => "blocked",
+            Self::Allowed => "allowed",
+        }
+    }
+
+    /// Whether the namespace waits for a decision about it.
+    pub const fn is_undecided(self) -> bool {
+        matches!(self, Self::Dropped | Self::Undecided)
+    }
+}
+
+impl ConnectionStatus {
+    pub(crate) fn undecided(connection: &Connection) -> Self {
+        let state = if connection.was_blocked() {
+            ConnectionState::Dropped
+        } else {
+            ConnectionState::Undecided
+        };
+        Self::denied(connection, state)
+    }
+
+    fn denied(connection: &Connection, state: ConnectionState) -> Self {
+        Self {
+            id: connection.id().to_owned(),
+            client: connection.client().to_owned(),
+            server: connection.server().to_owned(),
+            ports: connection.ports(),
+            state,
+            evidence: connection.evidence(),
+            opening: connection.opening(),
+        }
+    }
+
+    fn allowed(key: &ConnectionKey, count: u64, rule: Option<&RuleEvidence>) -> Self {
+        let mut evidence = describe_count(count);
+        match rule {
+            Some(rule) if rule.provenance == Provenance::Manual => {
+                evidence += "; allowed by a person"
+            }
+            Some(rule) if !rule.declared_by.is_empty() => {
+                evidence = format!("{evidence}; declared in {}", list_some(&rule.declared_by, 1));
+            }
+            Some(_) | None => {}
+        }
+        Self {
+            id: key.id(),
+            client: key.client.to_string(),
+            server: key.server.to_string(),
+            ports: key.port_name(),
+            state: ConnectionState::Allowed,
+            evidence,
+            opening: Opening::Narrowest,
+        }
+    }
+}
+
+impl Table {
+    /// The undecided connections of each namespace that has a `wanted` entry.
+    pub(crate) fn undecided_by_namespace(
+        &self,
+        wanted: impl Fn(&Entry) -> bool,
+    ) -> BTreeMap<String, Vec<Connection>> {
+        let mut by_namespace = BTreeMap::<&str, BTreeMap<_, _>>::new();
+        for (key, row) in self.rows.iter().filter(|(key, _)| !self.kept_blocked.contains(key)) {
+            for entry in row.entries.iter().filter(|entry| wanted(entry)) {
+                by_namespace.entry(&entry.object.namespace).or_default().insert(key, row);
+            }
+        }
+        let all = by_namespace.into_iter();
+        all.map(|(name, rows)| (name.to_owned(), self.join_jobs(rows.into_iter()))).collect()
+    }
+
+    /// The connections of a namespace with these `objects` that need no decision in it.
+    pub(crate) fn decided<'a>(
+        &self,
+        namespace: &str,
+        objects: impl Iterator<Item = &'a Resource>,
+        traffic: &RecordedTraffic,
+        denies: impl Fn(&Entry) -> bool,
+    ) -> Vec<ConnectionStatus> {
+        let mut allowed = BTreeMap::<ConnectionKey, (u64, Option<&RuleEvidence>)>::new();
+        for edge in &traffic.edges {
+            let ends = [&edge.source, &edge.destination];
+            if ends.iter().any(|end| end.peer.namespace.as_deref() == Some(namespace)) {
+                let (count, _) = allowed.entry(ConnectionKey::of_edge(edge)).or_default();
+                *count = count.saturating_add(edge.count);
+            }
+        }
+        // Each pod has the rules for the infrastructure, so only their use is listed.
+        let rules = objects.flat_map(rows_of_rules);
+        for (row, rule) in rules.filter(|(_, rule)| rule.provenance != Provenance::Infrastructure) {
+            let (count, known) = allowed.entry(row.key()).or_default();
+            *count = rule.count.unsigned_abs().max(*count);
+            *known = Some(rule);
+        }
+
+        let (mut blocked, mut elsewhere) = (Vec::new(), Vec::new());
+        let mut recorded = BTreeMap::new();
+        for (key, row) in &self.rows {
+            let is_own = |entry: &Entry| entry.object.namespace == namespace;
+            let has_own_end = [&row.client, &row.server]
+                .iter()
+                .any(|end| end.namespace.as_deref() == Some(namespace));
+            if !has_own_end || !row.entries.iter().any(&denies) {
+                continue;
+            }
+            recorded.extend(allowed.remove(key).map(|(count, _)| (key.id(), count)));
+            if self.kept_blocked.contains(key) {
+                blocked.push((key, row));
+            } else if !row.entries.iter().any(|entry| is_own(entry) && denies(entry)) {
+                elsewhere.push((key, row));
+            }
+        }
+        let mut all = Vec::new();
+        for (rows, state) in
+            [(elsewhere, ConnectionState::OtherEnd), (blocked, ConnectionState::KeptBlocked)]
+        {
+            for connection in self.join_jobs(rows.into_iter()) {
+                let mut status = ConnectionStatus::denied(&connection, state);
+                // The policies do not count the calls from before the removal of its rules.
+                if let (0, Some(count @ 1..)) = (connection.count(), recorded.get(&status.id)) {
+                    status.evidence = describe_count(*count);
+                }
+                all.push(status);
+            }
+        }
+        let allowed = allowed.iter();
+        all.extend(
+            allowed.map(|(key, (count, rule))| ConnectionStatus::allowed(key, *count, *rule)),
+        );
+        all
+    }
+}
+
+/// The connection of each rule of `object` that is for one port and not refused.
+pub(crate) fn rows_of_rules(object: &Resource) -> impl Iterator<Item = (Row, &RuleEvidence)> {
+    let rules = object.evidence().iter().filter(|rule| !rule.refused && rule.end_port.is_none());
+    rules.filter_map(|rule| {
+        let direction = render::learned_direction(object.direction()?);
+        let peers = direction.subject_and_peer(subject(object), rule.peer.clone());
+        Some((Row::new(peers.into(), rule.protocol, rule.port), rule))
+    })
+}
+
+fn describe_count(count: u64) -> String {
+    match usize::try_from(count).unwrap_or(usize::MAX) {
+        0 => "not seen yet".to_owned(),
+        count => format!("seen {}", pluralize(count, "time")),
+    }
+}
