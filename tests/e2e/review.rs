@@ -56,7 +56,6 @@ fn a_refused_rule_becomes_a_violation_and_is_acknowledged() {
 
 #[test]
 #[ignore = "starts a cluster of its own, and waits a minute for late flows; run `make test-review`"]
-#[expect(clippy::print_stderr, reason = "the screens show what the user sees")]
 fn a_namespace_goes_from_open_to_confirmed_in_at_most_15_keys() {
     if !host::is_supported() {
         return;

@@ -316,7 +316,9 @@ fn escapes_control_characters_in_reasons() {
 #[case::pods("c2df50886", 2)]
 #[case::name("c7e1eb683", 1)]
 fn an_allowed_connection_is_blocked_at_each_end(#[case] id: &str, #[case] ends: usize) {
-    let environment = Environment::with_proposals();
+    let environment = Environment::of_demo();
+    let learn = "learn --input-file flows.jsonl --cluster-state state.yaml --dir policies";
+    environment.run_ok(learn);
     let run = |line: &str| environment.run(&format!("{line} -n shop --dir policies"));
     let questions = || run("promote namespace/shop --protect --dry-run").stdout;
     environment.run_ok("promote namespace/shop --dir policies");
@@ -328,7 +330,7 @@ fn an_allowed_connection_is_blocked_at_each_end(#[case] id: &str, #[case] ends: 
 
     assert_eq!(run(&format!("ack {id} --reason old")).code, 1);
     assert_eq!(refused_after(&format!("ack {id} --reason old --remove-rules")), ends);
-    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+    environment.run_ok(learn);
     assert!(!questions().contains(id), "{}", questions());
     assert_eq!(refused_after(&format!("allow {id}")), 0);
 }

@@ -57,7 +57,7 @@ fn completes_for_kubectl() {
     apply	Apply manifests with their derived policies, policies first
     get	List proposals and policies
     diff	Show what promoting would allow, or what protecting would have denied
-    review	Review proposals rule by rule, promote them and follow violations, in a terminal
+    review	Decide on connections, and take namespaces to protect mode, in a terminal
     allow	Allow a connection that is blocked, or would be blocked in protect mode
     ignore	Set a proposal aside, so that it is only promoted by name
     relearn	Delete a proposal, so that it is learned again from new traffic
@@ -73,7 +73,7 @@ fn completes_for_kubectl() {
     check	Check whether policies allow a connection, and show which rules decide
     explain	Explain which connections policies allow
     flows	Show the flows of a cluster or a recording
-    status	Show how many flows were received, learned, skipped and lost
+    status	Show where each namespace stands, and how many flows were learned, skipped and lost
     install	Install or upgrade the agent in the cluster
     uninstall	Remove the agent from the cluster
     completion	Set up completion for kubectl, or print a script for a shell

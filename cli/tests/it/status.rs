@@ -7,6 +7,11 @@ fn counts_every_observation_once() {
     insta::assert_snapshot!(environment.run("status --dir policies"), @"
     exit 0
     ----- stdout -----
+    NAMESPACE     STATE   UNDECIDED   OPEN-PODS   NEXT
+    kube-system   open    0           1           -
+    monitoring    open    0           1           monitor
+    shop          open    3           3           monitor
+
     objects     6 proposals, 0 monitor, 0 protect
     window      25h (2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z)
     received    389
@@ -34,6 +39,32 @@ fn counts_every_observation_once() {
       "errors": 0,
       "learned": 236,
       "lost": 0,
+      "namespaces": [
+        {
+          "name": "kube-system",
+          "next": null,
+          "openPods": 1,
+          "state": "open",
+          "undecided": 0,
+          "until": null
+        },
+        {
+          "name": "monitoring",
+          "next": "monitor",
+          "openPods": 1,
+          "state": "open",
+          "undecided": 0,
+          "until": null
+        },
+        {
+          "name": "shop",
+          "next": "monitor",
+          "openPods": 3,
+          "state": "open",
+          "undecided": 3,
+          "until": null
+        }
+      ],
       "nodes": {},
       "received": 389,
       "skipped": {

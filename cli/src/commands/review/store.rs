@@ -46,9 +46,13 @@ pub(super) fn objects(global: &GlobalArgs, listing: &Listing) -> Vec<Resource> {
 
 /// Who the user is, and whether changes are forbidden.
 pub(super) fn access(global: &GlobalArgs) -> Vec<StoreEvent> {
-    let user = global.cluster.as_ref().map_or_else(local_user, netenf_client::Connection::user);
     let forbidden = is_forbidden(global).then_some(StoreEvent::Forbidden);
-    user.map(StoreEvent::User).into_iter().chain(forbidden).collect()
+    user(global).into_iter().chain(forbidden).collect()
+}
+
+pub(super) fn user(global: &GlobalArgs) -> Option<StoreEvent> {
+    let name = global.cluster.as_ref().map_or_else(local_user, netenf_client::Connection::user);
+    name.map(StoreEvent::User)
 }
 
 /// Whether the API server says that the user may not list the proposals or the policies.

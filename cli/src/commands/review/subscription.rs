@@ -72,11 +72,11 @@ impl Worker {
             }
             self.control_flow()
         });
-        self.send_store(
-            result
-                .err()
-                .map(|error| StoreEvent::Failed(error.describe(crate::output::place()), None)),
-        );
+        if let Err(error) = result {
+            self.send_store([StoreEvent::Failed(error.describe(crate::output::place()), None)]);
+            // Who is refused helps to find the cause.
+            self.send_store(store::user(&self.global));
+        }
     }
 
     fn on_listed(&self, listing: &Listing) {

@@ -251,7 +251,7 @@ fn show_failure(model: &mut Model, job: &Job, mut body: Vec<Line>) {
             choices.push(('d', "Show the diff", Step::PreviewWrite));
         }
         Job::Run(command) if model.tab.has_rules() && !command.is_for_namespace() => {
-            navigate::show_diff(model)
+            navigate::show_diff(model);
         }
         Job::Run(_) => {}
     }

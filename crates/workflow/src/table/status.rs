@@ -88,7 +88,7 @@ impl ConnectionStatus {
         let mut evidence = describe_count(count);
         match rule {
             Some(rule) if rule.provenance == Provenance::Manual => {
-                evidence += "; allowed by a person"
+                evidence += "; allowed by a person";
             }
             Some(rule) if !rule.declared_by.is_empty() => {
                 evidence = format!("{evidence}; declared in {}", list_some(&rule.declared_by, 1));
