@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use serde_json::{Value, json};
+use netenf_testkit::tmux::Tmux;
+use serde_json::json;
 
 use super::terminal::terminal;
 use crate::environment::Environment;
@@ -23,7 +24,7 @@ const KEYS: [(&str, &str); 7] = [
     ("q", "OPEN-PODS"),
 ];
 
-const ROUNDS: usize = 21;
+const ROUNDS: usize = 11;
 
 fn folder(namespaces: usize) -> Environment {
     let (environment, mut objects, mut flows) = (Environment::new(), Vec::new(), Vec::new());
@@ -37,9 +38,12 @@ fn folder(namespaces: usize) -> Environment {
             let labels = json!({"app": format!("app{app}")});
             let template =
                 json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "main"}]}});
-            objects.push(json!({"apiVersion": "apps/v1", "kind": "Deployment",
+            objects.push(
+                json!({"apiVersion": "apps/v1", "kind": "Deployment",
                 "metadata": {"namespace": namespace, "name": format!("app{app}")},
-                "spec": {"selector": {"matchLabels": labels}, "template": template}}));
+                "spec": {"selector": {"matchLabels": labels}, "template": template}})
+                .to_string(),
+            );
         }
         for number in 0..WORKLOADS * WORKLOADS * PORTS {
             let (client, server) = (number % WORKLOADS, WORKLOADS + number / WORKLOADS % WORKLOADS);
@@ -50,44 +54,52 @@ fn folder(namespaces: usize) -> Environment {
                 "l4": {"TCP": {"source_port": 40_000, "destination_port": port, "flags": {"SYN": true}}},
                 "source": endpoint(client), "destination": endpoint(server),
                 "Type": "L3_L4", "event_type": {"type": 4}, "is_reply": false,
-            }}));
+            }}).to_string());
         }
     }
-    let lines =
-        |values: Vec<Value>| values.iter().map(Value::to_string).collect::<Vec<_>>().join("\n");
-    environment.write("state.json", lines(objects));
-    environment.write("flows.jsonl", lines(flows));
+    environment.write("state.json", objects.join("\n"));
+    environment.write("flows.jsonl", flows.join("\n"));
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.json --dir policies");
     environment
 }
 
-/// The median time from each key to the screen.
-fn latencies(namespaces: usize) -> Option<Vec<Duration>> {
+/// A review that has loaded a folder with this many namespaces.
+fn review(namespaces: usize) -> Option<(Tmux, Environment)> {
     let environment = folder(namespaces);
     let tmux = terminal(&environment, 80, 24)?;
     tmux.run(&format!("env -C '{}' netenf review --dir policies", environment.path(".").display()));
-    tmux.await_text(&format!("1 of {namespaces} "));
     tmux.await_text("proposals (");
-    let mut times = vec![Vec::new(); KEYS.len()];
-    for _ in 0..ROUNDS {
-        for ((key, text), times) in KEYS.iter().zip(&mut times) {
-            times.push(tmux.latency(key, text));
-        }
-    }
-    let median = |mut times: Vec<Duration>| {
-        times.sort();
-        times[times.len() / 2]
-    };
-    Some(times.into_iter().map(median).collect())
+    tmux.await_text(&format!("1 of {namespaces} "));
+    Some((tmux, environment))
+}
+
+fn median(mut times: Vec<Duration>) -> Duration {
+    times.sort();
+    times[times.len() / 2]
 }
 
 #[test]
 #[ignore = "measures time, which other tests disturb; run `make test-scale`"]
 fn a_key_takes_at_most_twice_as_long_with_200_namespaces_and_100_000_connections() {
-    let Some((few, many)) = latencies(1).zip(latencies(200)) else { return };
-    let all = KEYS.iter().zip(few.iter().zip(&many));
-    for ((key, _), (few, many)) in all.clone() {
-        println!("{key:<6} one namespace: {few:.1?}; 200: {many:.1?}");
+    let (Some((small, _small_folder)), Some((large, _large_folder))) = (review(1), review(200))
+    else {
+        return;
+    };
+    // The reviews take turns, so that the load of the machine and the cost of starting tmux are equal.
+    let mut times = vec![(Vec::new(), Vec::new()); KEYS.len()];
+    for _ in 0..ROUNDS {
+        for ((key, text), (few, many)) in KEYS.iter().zip(&mut times) {
+            few.push(small.latency(key, text));
+            many.push(large.latency(key, text));
+        }
     }
-    assert!(all.into_iter().all(|(_, (few, many))| *many <= 2 * *few));
+    let mut slow = Vec::new();
+    for ((key, _), (few, many)) in KEYS.iter().zip(times) {
+        let (few, many) = (median(few), median(many));
+        println!("{key:<6} one namespace: {few:.1?}; 200: {many:.1?}");
+        if many > 2 * few {
+            slow.push(key);
+        }
+    }
+    assert!(slow.is_empty(), "{slow:?}");
 }
