@@ -146,7 +146,7 @@ fn print_once(global: &GlobalArgs, settings: Settings) -> Result<Exit, CommandEr
         size.map_or(ONCE_SIZE, |(width, height)| Size::new(width.0, height.0.saturating_sub(1)));
     let mut model = Model::new(settings, Pending::new(), size, clock::now());
     if let Some(query) = model.namespace_query() {
-        for event in namespaces::Reading::new(global, &requirements)?.events(&query) {
+        for event in namespaces::Reading::new(global, &requirements, Some(&query))?.events(&query) {
             update(&mut model, Message::Namespaces(event));
         }
         if store::is_unreadable(global) {

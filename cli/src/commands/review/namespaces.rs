@@ -100,6 +100,7 @@ impl Reading {
     pub(super) fn new(
         global: &GlobalArgs,
         requirements: &Requirements,
+        query: Option<&NamespaceQuery>,
     ) -> Result<Self, CommandError> {
         // The watch reports the objects that cannot be read.
         let (quiet, _unread) = mpsc::channel();
@@ -111,6 +112,9 @@ impl Reading {
             }
             other => other?,
         };
+        if let Some(namespace) = query.and_then(|query| query.open.as_deref()) {
+            session.try_counts_of(global, namespace);
+        }
         let list = NamespaceList::read(&mut session, global, requirements, None)?;
         Ok(Self { list: Some((session, list)), selected })
     }
@@ -171,7 +175,7 @@ impl Worker {
     fn read(&mut self) -> Duration {
         let start = Instant::now();
         self.last = None;
-        match Reading::new(&self.global, &self.requirements) {
+        match Reading::new(&self.global, &self.requirements, self.query.as_ref()) {
             Ok(reading) => {
                 self.last = Some(reading);
                 self.answer();

@@ -21,31 +21,39 @@ use crate::wiring::live_flows;
 const LISTING_WAIT: Duration = Duration::from_secs(2);
 
 impl Session {
-    /// Asks the agent for what it has not stored. The tables that are read afterwards include it. If
-    /// there is no answer, a note names the `effect`.
-    pub(crate) fn ask_for_counts(
+    /// Asks the agent for what it has not stored in the selected namespace. The tables that are read
+    /// afterwards include it. If there is no answer, a note names the `effect`.
+    pub(crate) fn ask_for_counts(&mut self, global: &GlobalArgs, wait: Duration, effect: &str) {
+        let namespace = self.namespace.clone();
+        if let Err(cause) = self.read_counts(global, namespace.as_deref(), wait) {
+            report_message(Level::Note.message(format!("{effect}: {cause}")));
+        }
+    }
+
+    /// The same for a view that is read again and again. Without an answer it shows what is stored.
+    pub(crate) fn try_counts_of(&mut self, global: &GlobalArgs, namespace: &str) {
+        drop(self.read_counts(global, Some(namespace), LISTING_WAIT));
+    }
+
+    fn read_counts(
         &mut self,
         global: &GlobalArgs,
+        namespace: Option<&str>,
         default_wait: Duration,
-        effect: &str,
-    ) {
+    ) -> Result<(), String> {
         if self.cluster().is_none() || self.listing.objects.is_empty() {
-            return;
+            return Ok(());
         }
-        let (namespace, wait) = (self.namespace.as_deref(), global.timeout_or(default_wait));
-        let cause = match live_flows::agent(global).and_then(|agent| agent.counts(namespace, wait))
-        {
-            Ok(Some(counts)) => return self.counts = counts,
-            Ok(None) => format!(
-                "the agent did not answer in {}s; wait longer with --timeout",
-                wait.as_secs()
-            ),
-            Err(error) if error.code() == Some(403) => {
-                "asking the agent needs the role flow-reader".to_owned()
-            }
-            Err(error) => error.to_string(),
-        };
-        report_message(Level::Note.message(format!("{effect}: {cause}")));
+        let wait = global.timeout_or(default_wait);
+        let answer = live_flows::agent(global).and_then(|agent| agent.counts(namespace, wait));
+        let answer = answer.map_err(|error| match error.code() {
+            Some(403) => "asking the agent needs the role flow-reader".to_owned(),
+            _ => error.to_string(),
+        })?;
+        self.counts = answer.ok_or_else(|| {
+            format!("the agent did not answer in {}s; wait longer with --timeout", wait.as_secs())
+        })?;
+        Ok(())
     }
 
     /// Updates the listing of a cluster for display. Nothing may be written afterwards.
