@@ -163,6 +163,9 @@ fn measure(
         });
     }
 
+    // A node without a flow shortly before a restart gets a gap, which is written to its workloads.
+    live.send_from_start(LEARNING_RATE, LEARNING_RATE);
+    sides.iter().for_each(Side::wait_until_written);
     // A new agent has the memory of an ordinary day, without the peak of the promotion.
     sides.iter_mut().for_each(|side| side.restart(live.address()));
     phase("a new leader sees all edges", &sides, &mut || {
