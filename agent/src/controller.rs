@@ -28,7 +28,7 @@ use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::policy_metrics::Metrics;
-use crate::violations::Reach;
+use crate::verdicts::Reach;
 
 /// How often the index drops objects that were deleted a while ago.
 const CLEANUP_INTERVAL: Duration = Duration::from_mins(1);

@@ -48,6 +48,7 @@ mod status;
 mod test_flow;
 mod unconfirmed_writes;
 mod unreadable_objects;
+mod verdicts;
 mod violations;
 mod wiring;
 

@@ -23,7 +23,7 @@ use serde_json::Value;
 use crate::compressed::Compressed;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::PendingChanges;
-use crate::violations::ChangedObjects;
+use crate::verdicts::ChangedObjects;
 
 mod default_deny;
 mod policy;

@@ -25,11 +25,7 @@ use crate::clock::now;
 use crate::object_cache::ObjectCache;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::NewTraffic;
-use verdicts::Verdicts;
-
-pub(crate) use verdicts::{ChangedObjects, Reach};
-
-mod verdicts;
+use crate::verdicts::Verdicts;
 
 /// For how long the index is locked at most, roughly.
 const LOCK_TIME: Duration = Duration::from_millis(20);

@@ -3,6 +3,7 @@ use netenf_learn::{Config, Learner, NoObjects};
 
 use super::*;
 use crate::test_flow::opened_connection;
+use crate::verdicts::{ChangedObjects, Reach};
 
 /// A policy of the Deployment web that allows connections to `allowed` only.
 fn policy(allowed: &str) -> MonitoredPolicy {

@@ -100,7 +100,7 @@ impl Verdicts {
     }
 
     /// Forgets all verdicts if a policy has changed, or if they are old.
-    pub(super) fn follow(&mut self, monitor: &Monitor, now: Instant) {
+    pub(crate) fn follow(&mut self, monitor: &Monitor, now: Instant) {
         let is_valid = |(compilations, since): (u64, Instant)| {
             compilations == monitor.compilations() && now < since + LIFETIME
         };
@@ -110,7 +110,7 @@ impl Verdicts {
     }
 
     /// Whether the edge is known to be allowed.
-    pub(super) fn is_allowed(&self, edge: &ObservedEdge) -> bool {
+    pub(crate) fn is_allowed(&self, edge: &ObservedEdge) -> bool {
         self.allowed.get(&hash(edge)).is_some_and(|round| {
             let namespaces = [&edge.source, &edge.destination].map(|end| &end.peer.namespace);
             let mut changes =
@@ -120,7 +120,7 @@ impl Verdicts {
     }
 
     /// Remembers the `evaluated` edges between pods, except for the `denied` ones.
-    pub(super) fn add<'a>(
+    pub(crate) fn add<'a>(
         &mut self,
         evaluated: &[ObservedEdge],
         denied: impl Iterator<Item = &'a ObservedEdge>,
