@@ -143,7 +143,9 @@ fn measure(
         used
     };
 
-    sides.iter_mut().for_each(|side| side.restart(live.address()));
+    for side in &mut sides {
+        side.restart(live.address());
+    }
     phase("learning all edges", &sides, &mut || live.send_from_start(all_edges, LEARNING_RATE));
     phase("promoting", &sides, &mut || {
         let promote = |side: &Side| {
@@ -167,9 +169,11 @@ fn measure(
     live.send_from_start(LEARNING_RATE, LEARNING_RATE);
     sides.iter().for_each(Side::wait_until_written);
     // A new agent has the memory of an ordinary day, without the peak of the promotion.
-    sides.iter_mut().for_each(|side| side.restart(live.address()));
+    for side in &mut sides {
+        side.restart(live.address());
+    }
     phase("a new leader sees all edges", &sides, &mut || {
-        live.send_from_start(all_edges, LEARNING_RATE)
+        live.send_from_start(all_edges, LEARNING_RATE);
     });
     let minutes = std::env::var("NETENF_BENCH_MINUTES").map_or(60, |text| text.parse().unwrap());
     let rate = (workloads as u64).div_ceil(2);
