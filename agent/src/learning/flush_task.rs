@@ -5,6 +5,7 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt as _;
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_api::{Violation, WorkloadNetworkPolicy};
@@ -38,6 +39,8 @@ pub(super) struct FlushTask {
     pub(super) work: Work,
     /// The leader before has written everything until then.
     pub(super) resumed_at: Option<Timestamp>,
+    /// The time of the latest violation that it has written, which may be later.
+    pub(super) listed_until: Option<Time>,
 }
 
 /// What a task has to do.
@@ -137,9 +140,14 @@ impl FlushTask {
         let may_be_late = self.learning.source.history() == History::Recent;
         found.retain(|key, violations| {
             violations.retain(|violation| {
-                !self.is_read_again(violation)
-                    || (may_be_late
-                        && cache.outline(key).is_some_and(|policy| !lists(policy, violation)))
+                let listed = cache.outline(key).and_then(|policy| find_listed(policy, violation));
+                match listed {
+                    Some(known) if known.last_seen >= violation.last_seen => {
+                        Some(&violation.last_seen) > self.listed_until.as_ref()
+                    }
+                    Some(_) => !self.is_read_again(violation),
+                    None => may_be_late || !self.is_read_again(violation),
+                }
             });
             !violations.is_empty()
         });
@@ -238,7 +246,7 @@ fn evaluate(
     for (key, violations) in &mut found {
         // A connection that stays open may have been counted before the policy existed.
         let is_new = |violation: &Violation| {
-            cache.outline(key).is_some_and(|policy| !lists(policy, violation))
+            cache.outline(key).is_some_and(|policy| find_listed(policy, violation).is_none())
         };
         violations.retain(|violation| violation.count > 0 || is_new(violation));
         for violation in violations {
@@ -261,10 +269,10 @@ fn key_of_subject(workload: &Workload, direction: Direction) -> ObjectKey {
     ObjectKey::new(&*workload.namespace, policy_name(workload, direction))
 }
 
-/// Whether the policy's status has the violation, acknowledged or not.
-fn lists(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
-    policy
-        .status
-        .as_ref()
-        .is_some_and(|status| status.listed_violations().any(|listed| listed.id == violation.id))
+/// The violation's entry in the policy's status, acknowledged or not.
+fn find_listed<'a>(
+    policy: &'a WorkloadNetworkPolicy,
+    violation: &Violation,
+) -> Option<&'a Violation> {
+    policy.status.as_ref()?.listed_violations().find(|listed| listed.id == violation.id)
 }

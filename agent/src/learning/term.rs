@@ -6,6 +6,7 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::Handshakes;
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
@@ -48,6 +49,8 @@ pub(super) struct Term {
     most_edges: usize,
     /// The leader before has written everything until then.
     resumed_at: Option<Timestamp>,
+    /// The time of the latest violation that it has written, which may be later.
+    listed_until: Option<Time>,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
     /// The time of the last flush with new records.
@@ -81,6 +84,7 @@ impl Term {
             violations: ViolationTracker::default(),
             handshakes: Handshakes::default(),
             resumed_at,
+            listed_until: resumed_at.and_then(|_| learning.cache.lock().latest_violation()),
             has_news: false,
             news_flushed: Instant::now(),
             has_waiting_attempts: false,
@@ -342,6 +346,7 @@ impl Term {
             flush,
             work,
             resumed_at: self.resumed_at,
+            listed_until: self.listed_until.clone(),
         }
     }
 

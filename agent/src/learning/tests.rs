@@ -381,6 +381,15 @@ fn the_number_of_flushes_does_not_change_the_counts() {
 }
 
 #[test]
+fn a_violation_that_is_written_after_the_time_in_the_lease_is_not_counted_again() {
+    let flows = observations(&[("web", "db", 1), ("web", "cache", 1)]);
+    let mut server = learn(&flows, &[], periodic());
+    server.lease_annotation = flows[0].time.map(|until| format_annotation(SOURCE, until));
+    assert!(Agent::start(&server).learn(&mut server, &flows, &[], periodic()).is_ok());
+    assert_eq!(server.counts()["deployment-web-egress denies cache:1"], 1);
+}
+
+#[test]
 fn repeated_flows_cause_no_writes() {
     let flows: Vec<Observation> =
         (1000..1060).map(|second| opened_connection("api", "db", 1, second)).collect();
