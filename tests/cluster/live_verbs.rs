@@ -91,13 +91,13 @@ fn learns(plugin: &Plugin<'_>, live: &Namespace<'_>) {
 
 fn says_why_counts_may_be_old(plugin: &Plugin<'_>) {
     let current = plugin.output("get -n live --timeout=1m");
-    assert!(!current.contains("minutes behind"), "{current}");
+    assert!(!current.contains("a day behind"), "{current}");
     let silent = TcpListener::bind("127.0.0.1:0").unwrap();
     let plugin = Plugin { direct: Some(silent.local_addr().unwrap().to_string()), ..*plugin };
     for (flag, seconds) in [("", 2), (" --timeout=0s", 0), (" --timeout=4s", 4)] {
         let start = Instant::now();
-        let cause = format!("did not send its flows in {seconds}s; wait longer with --timeout");
-        plugin.start(&format!("get -n live{flag}")).ends(0, &["minutes behind", &cause]);
+        let cause = format!("did not answer in {seconds}s; wait longer with --timeout");
+        plugin.start(&format!("get -n live{flag}")).ends(0, &["a day behind", &cause]);
         assert!(start.elapsed().as_secs() >= seconds, "{flag}");
     }
 }

@@ -56,11 +56,11 @@ fn loses_no_count_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] pro
 
 /// Waits until the ports 80, 81 and 82 have from the first to the second number of connections.
 #[track_caller]
-fn await_counts_between(scenario: &Scenario, limits: [(u64, u64); 3]) {
+pub(super) fn await_counts_between(scenario: &Scenario, limits: [(u64, u64); 3]) {
     await_eq(|| scenario.rules(&["port"]), &json!([[80], [81], [82]]));
-    let counts = scenario.rules(&["count"]);
+    let counts = scenario.rules(&["port", "count"]);
     for (position, (least, most)) in limits.into_iter().enumerate() {
-        assert!((least..=most).contains(&counts[position][0].as_u64().unwrap()), "{counts}");
+        assert!((least..=most).contains(&counts[position][1].as_u64().unwrap()), "{counts}");
     }
 }
 

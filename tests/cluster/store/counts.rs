@@ -16,7 +16,7 @@ const BLOCKED_CALL: &str = "shop/web > shop/db:22";
 const POLICY: &str = "wnp/deployment-web-egress";
 
 fn versions(shop: Kubectl<'_>) -> String {
-    shop.run("get wnp,wnpp,connectiontables -o=jsonpath={..resourceVersion}")
+    shop.run("get wnp,wnpp,connectiontables -o=jsonpath={.items[*].metadata.resourceVersion}")
 }
 
 fn direct(agent: &Agent) -> String {
