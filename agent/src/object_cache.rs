@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use k8s_openapi::api::networking::v1::NetworkPolicy;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{MicroTime, Time};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::ObjectMeta;
 use netenf_analysis::monitor::SharedLabels;
 use netenf_api::metadata::APPLICATION_LABEL;
@@ -145,11 +145,9 @@ impl ObjectCache {
         }
     }
 
-    /// The time of the latest violation that any policy lists.
-    pub(crate) fn latest_violation(&self) -> Option<Time> {
-        let statuses = self.policies.values().filter_map(|policy| policy.outline.status.as_ref());
-        let listed = statuses.flat_map(netenf_api::WorkloadNetworkPolicyStatus::listed_violations);
-        listed.map(|violation| violation.last_seen.clone()).max()
+    /// The latest `learnedUntil` of any policy.
+    pub(crate) fn latest_learned_until(&self) -> Option<MicroTime> {
+        self.policies.keys().filter_map(|key| self.learned_until(key)).max()
     }
 
     /// The namespaces in which an agent has learned something.

@@ -5,21 +5,20 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt as _;
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_api::{Violation, WorkloadNetworkPolicy};
 use netenf_flows::Receipt;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
-use netenf_learn::{BuildCache, Change, Direction, Snapshot, Timestamp, Workload};
+use netenf_learn::{BuildCache, Change, Direction, Snapshot, Workload};
 use netenf_objects::Index;
-use netenf_objects::time::api_time;
 
 use super::Learning;
 use crate::clock::now;
 use crate::object_key::ObjectKey;
 use crate::pending_changes::Flush;
+use crate::resume::EarlierWrites;
 use crate::source::History;
 use crate::violations::{ViolationTracker, monitored_policies, watched_violations};
 
@@ -37,10 +36,7 @@ pub(super) struct FlushTask {
     pub(super) receipts: Vec<Receipt>,
     pub(super) flush: Flush,
     pub(super) work: Work,
-    /// The leader before has written everything until then.
-    pub(super) resumed_at: Option<Timestamp>,
-    /// The time of the latest violation that it has written, which may be later.
-    pub(super) listed_until: Option<Time>,
+    pub(super) earlier: EarlierWrites,
 }
 
 /// What a task has to do.
@@ -142,26 +138,19 @@ impl FlushTask {
             violations.retain(|violation| {
                 let listed = cache.outline(key).and_then(|policy| find_listed(policy, violation));
                 match listed {
-                    Some(known) if known.last_seen >= violation.last_seen => {
-                        Some(&violation.last_seen) > self.listed_until.as_ref()
-                    }
-                    Some(_) => !self.is_read_again(violation),
-                    None => may_be_late || !self.is_read_again(violation),
+                    Some(listed) => !self.earlier.have_counted(violation, listed),
+                    None => may_be_late || !self.earlier.cover(violation),
                 }
             });
             !violations.is_empty()
         });
     }
 
-    fn is_read_again(&self, violation: &Violation) -> bool {
-        self.resumed_at.and_then(api_time).is_some_and(|time| violation.last_seen <= time)
-    }
-
     /// Adds new drops by policies of others to the list, the metric and the Events.
     fn report_drops(&self, drops: Vec<Violation>) {
         let Learning { drops: list, metrics, drop_events, .. } = &*self.learning;
         let (reported, new): (Vec<_>, Vec<_>) =
-            drops.into_iter().partition(|drop| self.is_read_again(drop));
+            drops.into_iter().partition(|drop| self.earlier.cover(drop));
         list.add(&reported);
         let connections = list.add(&new);
         metrics.drops.add(&new);

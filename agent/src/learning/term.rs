@@ -6,7 +6,6 @@ use std::mem;
 use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::Handshakes;
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
@@ -23,6 +22,7 @@ use super::silence::Silence;
 use super::sockets::Sockets;
 use crate::clock::now;
 use crate::pending_changes::Flush;
+use crate::resume::EarlierWrites;
 use crate::source::History;
 use crate::violations::ViolationTracker;
 
@@ -47,10 +47,7 @@ pub(super) struct Term {
     over_limit: Option<(u64, Option<Timestamp>)>,
     /// The most edges so far. Their memory can be used again, even if the process has kept it.
     most_edges: usize,
-    /// The leader before has written everything until then.
-    resumed_at: Option<Timestamp>,
-    /// The time of the latest violation that it has written, which may be later.
-    listed_until: Option<Time>,
+    earlier: EarlierWrites,
     /// Whether a record arrived since the last flush.
     pub(super) has_news: bool,
     /// The time of the last flush with new records.
@@ -83,8 +80,11 @@ impl Term {
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),
             violations: ViolationTracker::default(),
             handshakes: Handshakes::default(),
-            resumed_at,
-            listed_until: resumed_at.and_then(|_| learning.cache.lock().latest_violation()),
+            earlier: EarlierWrites {
+                complete_until: resumed_at,
+                partial_until: resumed_at
+                    .and_then(|_| learning.cache.lock().latest_learned_until()),
+            },
             has_news: false,
             news_flushed: Instant::now(),
             has_waiting_attempts: false,
@@ -345,8 +345,7 @@ impl Term {
             receipts,
             flush,
             work,
-            resumed_at: self.resumed_at,
-            listed_until: self.listed_until.clone(),
+            earlier: self.earlier.clone(),
         }
     }
 

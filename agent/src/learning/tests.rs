@@ -211,7 +211,8 @@ impl ApiServer {
             }
             Step::ReplaceStatus(Resource::Policy(policy)) => {
                 let stored = self.policies.get_mut(key).unwrap();
-                stored.status.clone_from(&policy.status);
+                // Times lose their fractions in JSON.
+                stored.status = serde_json::from_value(serde_json::json!(policy.status)).unwrap();
                 stored.metadata.resource_version = version;
             }
             Step::Event(_) => {}
@@ -380,13 +381,20 @@ fn the_number_of_flushes_does_not_change_the_counts() {
     assert_eq!(once["deployment-db-ingress web:1"], 15);
 }
 
-#[test]
-fn a_violation_that_is_written_after_the_time_in_the_lease_is_not_counted_again() {
-    let flows = observations(&[("web", "db", 1), ("web", "cache", 1)]);
+#[rstest::rstest]
+fn a_violation_that_is_written_after_the_time_in_the_lease_is_not_counted_again(
+    #[values(0, 1, 123_456_789, 999_999_999)] nanoseconds: i64,
+) {
+    let mut flows = observations(&[("web", "db", 1), ("web", "cache", 1)]);
+    flows[1].time.as_mut().unwrap().0 += nanoseconds;
     let mut server = learn(&flows, &[], periodic());
-    server.lease_annotation = flows[0].time.map(|until| format_annotation(SOURCE, until));
-    assert!(Agent::start(&server).learn(&mut server, &flows, &[], periodic()).is_ok());
+    let writes = server.writes;
+    for _ in 0..3 {
+        server.lease_annotation = flows[0].time.map(|until| format_annotation(SOURCE, until));
+        assert!(Agent::start(&server).learn(&mut server, &flows, &[], periodic()).is_ok());
+    }
     assert_eq!(server.counts()["deployment-web-egress denies cache:1"], 1);
+    assert_eq!(server.writes, writes);
 }
 
 #[test]
