@@ -104,6 +104,18 @@ fn counts_every_observation_once() {
 }
 
 #[test]
+fn a_namespace_with_a_protecting_policy_is_never_shown_as_open_or_monitoring() {
+    let environment = Environment::with_proposals();
+    let commands =
+        ["promote statefulset/db -n shop --protect --deny-uncovered all", "promote namespace/shop"];
+    for command in commands {
+        environment.run_ok(&format!("{command} --dir policies"));
+        let status = environment.run("status --dir policies").stdout;
+        assert!(status.contains("shop          partly-protected"), "{status}");
+    }
+}
+
+#[test]
 fn check_fails_on_errors_and_without_flows() {
     let environment = Environment::with_proposals();
     assert_eq!(environment.run("status --check --dir policies").code, 0);

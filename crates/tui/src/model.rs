@@ -203,7 +203,11 @@ impl Model {
     }
 
     pub(crate) fn is_read_only(&self) -> bool {
-        self.config().read_only || self.is_forbidden
+        // The rights are those in the watched namespace, but the list has all namespaces.
+        let is_elsewhere = self.tab.is_for_namespaces()
+            && self.current_namespace().is_some()
+            && self.current_namespace() != self.objects.namespace.as_deref();
+        self.config().read_only || (self.is_forbidden && !is_elsewhere)
     }
 
     pub(crate) fn is_production(&self) -> bool {

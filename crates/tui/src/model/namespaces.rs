@@ -20,6 +20,8 @@ pub(crate) struct Namespaces {
     pub(crate) connections_link: Link,
     /// Whether news has changed what a key would decide, and no frame has shown that yet.
     pub(crate) has_unseen_change: bool,
+    /// When news last put other connections in the place of the selected ones.
+    pub(crate) replaced_at: Option<Timestamp>,
     statuses: BTreeMap<String, NamespaceStatus>,
     by_id: BTreeMap<String, ConnectionStatus>,
 }
@@ -35,7 +37,14 @@ pub struct NamespaceQuery {
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Target {
     namespace: Option<(String, Option<NamespaceStep>)>,
-    connection: Option<(String, ConnectionState)>,
+    connections: BTreeMap<String, ConnectionState>,
+}
+
+impl Target {
+    /// Whether other connections have taken the place of those in `earlier`.
+    pub(crate) fn replaces(&self, earlier: &Self) -> bool {
+        !earlier.connections.is_empty() && !self.connections.keys().eq(earlier.connections.keys())
+    }
 }
 
 impl Namespaces {
@@ -47,6 +56,7 @@ impl Namespaces {
             connections: List::new(&namespace::CONNECTION_COLUMNS),
             connections_link: Link::loading(now),
             has_unseen_change: false,
+            replaced_at: None,
             statuses: BTreeMap::new(),
             by_id: BTreeMap::new(),
         }
@@ -95,6 +105,7 @@ impl Namespaces {
 
     /// Puts the cursor on the first undecided connection that is not among the `decided` ones.
     pub(crate) fn select_undecided(&mut self, decided: &[String]) {
+        self.replaced_at = None;
         let position = self.connections.shown().iter().position(|row| {
             let connection = row.connection().and_then(|id| self.by_id.get(id));
             connection.is_some_and(|own| own.state.is_undecided() && !decided.contains(&own.id))
@@ -130,11 +141,14 @@ impl Model {
     }
 
     pub(crate) fn target(&self) -> Target {
-        let selected = self.tab_list(self.tab).selected();
-        let connection = selected.and_then(|row| self.namespaces.connection(row.connection()?));
+        let selected = self.tab_list(self.tab).targets();
+        let connections =
+            selected.into_iter().filter_map(|row| self.namespaces.connection(row.connection()?));
         Target {
             namespace: self.current_status().map(|status| (status.name.clone(), status.step)),
-            connection: connection.map(|connection| (connection.id.clone(), connection.state)),
+            connections: connections
+                .map(|connection| (connection.id.clone(), connection.state))
+                .collect(),
         }
     }
 }

@@ -22,7 +22,7 @@ pub(super) fn perform(model: &mut Model, action: Action) {
         return model.notify(Tone::Warning, change::BUSY);
     }
     if model.is_change(action) && model.namespaces.has_unseen_change {
-        return model.notify(Tone::Warning, "the row has just changed; press the key again");
+        return model.notify(Tone::Warning, namespace::ROW_CHANGED);
     }
     if !dispatch_in_namespaces(model, action) {
         dispatch(model, action);

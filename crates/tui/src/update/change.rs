@@ -138,8 +138,12 @@ fn show_namespace_preview(model: &mut Model, mut command: Command, outcome: Outc
     body.extend(results);
     body.push(model.settings.command_line(&command.arguments()));
     body.extend(others);
-    command.results = outcome.objects;
-    let control = if outcome.status != Status::Done || command.results.is_empty() {
+    let is_refused = outcome.status != Status::Done || outcome.objects.is_empty();
+    // The job fails unless it writes what the user has agreed to.
+    if !command.is_agreed {
+        command.results = outcome.objects;
+    }
+    let control = if is_refused {
         let mut failed = outcome.failed_checks.into_iter().peekable();
         let can_accept = failed.peek().is_some() && command.protects();
         let accepting = failed.try_fold(command, Command::accepting).ok().filter(|_| can_accept);

@@ -1,5 +1,6 @@
 //! Opens a namespace, decides on its connections, and takes its next step.
 
+use jiff::SignedDuration;
 use netenf_proposals::text::pluralize;
 use netenf_workflow::{ConnectionState, ConnectionStatus, NamespaceState, NamespaceStep, Opening};
 
@@ -14,6 +15,11 @@ use crate::model::{Model, Tab};
 /// The reason that is stored if the user gives none.
 const UNWANTED: &str = "unwanted";
 
+pub(super) const ROW_CHANGED: &str = "the row has just changed; press the key again";
+
+/// How long a person needs to notice that another row is selected.
+const REACTION_TIME: SignedDuration = SignedDuration::from_secs(1);
+
 pub(super) fn on_event(model: &mut Model, event: NamespaceEvent) {
     let before = model.target();
     match event {
@@ -27,7 +33,11 @@ pub(super) fn on_event(model: &mut Model, event: NamespaceEvent) {
             model.namespaces.link.fail(error, retry_in, model.now);
         }
     }
-    model.namespaces.has_unseen_change |= model.target() != before;
+    let after = model.target();
+    model.namespaces.has_unseen_change |= after != before;
+    if after.replaces(&before) {
+        model.namespaces.replaced_at = Some(model.now);
+    }
 }
 
 /// The other tabs follow, unless they show all namespaces.
@@ -126,7 +136,16 @@ fn for_selection(
     verb: Verb,
     wanted: ConnectionState,
 ) -> Option<(Command, Vec<ConnectionStatus>)> {
-    let (name, rows) = (model.namespaces.open.clone()?, model.namespaces.connections.targets());
+    let replaced_at = model.namespaces.replaced_at.take();
+    if replaced_at.is_some_and(|time| model.now.duration_since(time) < REACTION_TIME) {
+        model.notify(Tone::Warning, ROW_CHANGED);
+        return None;
+    }
+    let name = model.namespaces.open.clone()?;
+    let rows = model.namespaces.connections.targets();
+    if rows.is_empty() {
+        return None;
+    }
     let selected = rows.iter().filter_map(|row| model.namespaces.connection(row.connection()?));
     let connections: Vec<_> =
         selected.filter(|connection| connection.state != wanted).cloned().collect();

@@ -1,7 +1,8 @@
 use netenf_analysis::preflight::CheckName;
 use netenf_proposals::fixture;
 use netenf_tui::{
-    Effect, Message, NamespaceEvent, NamespaceQuery, Outcome, Pending, Settings, Start, screenshot,
+    Effect, Job, Message, NamespaceEvent, NamespaceQuery, Outcome, Pending, Settings, Start,
+    StoreEvent, screenshot,
 };
 use netenf_workflow::{
     ConnectionState, ConnectionStatus, NamespaceState, NamespaceStatus, NamespaceStep, Opening,
@@ -128,6 +129,38 @@ fn a_row_that_takes_the_place_of_the_shown_one_is_not_decided() {
     review.send(Message::Drawn).connections(connections().split_off(1));
     review.event(Event::Key(KeyCode::Char('a').into())).shows("the row has just changed");
     assert_eq!(review.last_dry_run(), None);
+}
+
+#[rstest]
+#[case::selected("", 0)]
+#[case::marked("space G", 0)]
+#[case::in_a_range("v j j", 1)]
+fn a_replaced_row_is_only_decided_after_time_to_see_it(#[case] keys: &str, #[case] gone: usize) {
+    let mut left = connections();
+    left.remove(gone);
+    for (seconds, is_decided) in [(0, false), (1, true)] {
+        let mut review = opened();
+        review.press(keys).connections(left.clone()).wait(seconds).press("b");
+        assert_eq!(review.last_dry_run().is_some(), is_decided);
+    }
+}
+
+#[test]
+fn missing_rights_in_one_namespace_do_not_stop_the_suspension_of_another() {
+    let mut review = listed();
+    review.store(StoreEvent::Forbidden).press("X").shows("the review is read-only");
+    let started = review.press("k X").planned(0).press("y").started();
+    assert_eq!(started, ["demote --suspend namespace/pay"]);
+}
+
+#[test]
+fn a_confirmation_keeps_the_plan_that_was_agreed_to() {
+    let mut review = listed();
+    review.press("k k p").planned(60).press("y");
+    let other = Outcome { objects: vec![fixture::proposal().into()], ..outcome(true, "") };
+    review.send(Message::Checked(review.last_dry_run().unwrap(), other)).wait(1);
+    let Some(Effect::Start(Job::Run(command))) = review.effects.last() else { panic!("no job") };
+    assert_eq!(command.results, [fixture::policy().into()]);
 }
 
 #[test]

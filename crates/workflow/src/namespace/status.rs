@@ -63,6 +63,8 @@ pub enum NamespaceState {
     Ready,
     /// It is protected until this time, which the agent sets.
     Trial(Option<Timestamp>),
+    /// Some of its policies are in protect mode, and other workloads are open.
+    PartlyProtected,
     /// It is protected without a time limit.
     Protected,
     /// Some of its policies are suspended.
@@ -178,6 +180,7 @@ impl NamespaceState {
             Self::Monitoring { .. } => "monitoring",
             Self::Ready => "ready",
             Self::Trial(_) => "trial",
+            Self::PartlyProtected => "partly-protected",
             Self::Protected => "protected",
             Self::Suspended => "suspended",
             Self::Forbidden => "forbidden",
@@ -188,7 +191,12 @@ impl NamespaceState {
     pub const fn until(self) -> Option<Timestamp> {
         match self {
             Self::Monitoring { until, .. } | Self::Trial(until) => until,
-            Self::Open | Self::Ready | Self::Protected | Self::Suspended | Self::Forbidden => None,
+            Self::Open
+            | Self::Ready
+            | Self::PartlyProtected
+            | Self::Protected
+            | Self::Suspended
+            | Self::Forbidden => None,
         }
     }
 
@@ -208,6 +216,7 @@ impl NamespaceState {
             Self::Open
             | Self::Ready
             | Self::Trial(None)
+            | Self::PartlyProtected
             | Self::Protected
             | Self::Suspended
             | Self::Forbidden => self.name().to_owned(),
@@ -237,10 +246,10 @@ fn status(
 ) -> NamespaceStatus {
     let objects = || store.objects_in(namespace);
     let own: Vec<_> = objects_of(store, namespace).iter().map(|stored| &stored.object).collect();
+    let monitors = own.iter().any(|object| object.mode() == Some(Mode::Monitor));
     let step = if lacks_policies(store, traffic, namespace) {
         Some(NamespaceStep::Monitor)
     } else {
-        let monitors = own.iter().any(|object| object.mode() == Some(Mode::Monitor));
         monitors.then_some(NamespaceStep::Protect)
     };
     let on_trial = || {
@@ -254,9 +263,12 @@ fn status(
         let end = on_trial().filter_map(lifecycle::end_of_trial).min();
         (NamespaceState::Trial(end), Some(NamespaceStep::Confirm))
     } else if is_protected(store, namespace)
+        && !monitors
         && (step.is_none() || !default_deny::stored(store, namespace).is_empty())
     {
         (NamespaceState::Protected, step)
+    } else if objects().any(|object| object.mode() == Some(Mode::Protect)) {
+        (NamespaceState::PartlyProtected, step)
     } else if step != Some(NamespaceStep::Protect) {
         (NamespaceState::Open, step)
     } else if let missing_time @ 1.. = missing_time(traffic, &own, requirements) {
