@@ -19,7 +19,7 @@ use netenf_cluster::queue::Queue;
 use netenf_cluster::watch::Change;
 use netenf_learn::Timestamp;
 use netenf_objects::{Index, Object};
-use netenf_reconcile::reconcile_revert;
+use netenf_reconcile::{has_room_for_cut_violations, has_violations, reconcile_revert};
 use tokio::sync::{mpsc, watch};
 use tokio::time::interval;
 
@@ -28,13 +28,16 @@ use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
 use crate::object_key::ObjectKey;
 use crate::policy_metrics::Metrics;
-use crate::verdicts::Reach;
+use crate::verdicts::{ChangedObjects, Reach};
 
 /// How often the index drops objects that were deleted a while ago.
 const CLEANUP_INTERVAL: Duration = Duration::from_mins(1);
 
-/// How often everything is reconciled, even without a change.
+/// How often failed writes are repeated, and policies are compared with the objects around them.
 const RESYNC_INTERVAL: Duration = Duration::from_mins(10);
+
+/// How often everything is reconciled, even without a change.
+const FULL_RESYNC_INTERVAL: Duration = Duration::from_hours(1);
 
 /// The kinds that reconciling depends on.
 const RECONCILED_KINDS: [Kind; 10] = [
@@ -71,6 +74,8 @@ pub(crate) struct Controller {
     pending_kinds: watch::Sender<BTreeSet<Kind>>,
     /// The namespaces whose pods or endpoints changed since policies were compared with them.
     changed_namespaces: BTreeSet<String>,
+    /// The changes since the last resync.
+    unsynced: ChangedObjects,
 }
 
 // === impl Controller ===
@@ -94,6 +99,7 @@ impl Controller {
             metrics,
             pending_kinds,
             changed_namespaces,
+            unsynced: ChangedObjects::default(),
         }
     }
 
@@ -107,6 +113,7 @@ impl Controller {
         tokio::pin!(shutdown);
         let (mut cleanup, mut resync) = (interval(CLEANUP_INTERVAL), interval(RESYNC_INTERVAL));
         let (mut deadlines, mut stale) = (interval(DEADLINE_INTERVAL), interval(STALE_INTERVAL));
+        let mut full_resync = interval(FULL_RESYNC_INTERVAL);
         let mut leads = false;
         loop {
             tokio::select! {
@@ -117,10 +124,8 @@ impl Controller {
                 _ = cleanup.tick() => self.index_mut().remove_expired(now()),
                 _ = deadlines.tick() => self.enqueue_due(),
                 _ = stale.tick() => self.enqueue_possibly_stale(),
-                _ = resync.tick() => {
-                    self.cache.lock().pending.retry_given_up();
-                    self.enqueue_all();
-                }
+                _ = resync.tick() => self.resync(),
+                _ = full_resync.tick() => self.enqueue_all(),
                 () = self.leadership.changed_from(leads) => {
                     leads = !leads;
                     if leads {
@@ -154,9 +159,11 @@ impl Controller {
         }
         let (could_reconcile, reach) = (self.can_reconcile(), Reach::of(&change));
         self.update_index(change, time);
+        self.unsynced.add(reach.clone());
         self.cache.lock().changed.add(reach);
         // These come first, so that a demoted workload returns before it loses its own policy.
         for namespace in &namespaces {
+            self.unsynced.add(Reach::Namespace(namespace.clone()));
             self.enqueue(self.enforcement.application_keys(namespace));
         }
         self.enqueue(keys);
@@ -197,7 +204,7 @@ impl Controller {
     fn enqueue_due(&self) {
         self.enqueue(self.enforcement.take_due_applications());
         let (cache, now) = (self.cache.lock(), now_in_seconds());
-        let policies = cache.policies.iter();
+        let policies = cache.policies.iter().filter(|(_, policy)| policy.is_polled);
         let due = policies.filter(|(_, policy)| {
             policy.outline.waits_for_nodes() || !reconcile_revert(&policy.outline, &now).is_empty()
         });
@@ -225,7 +232,29 @@ impl Controller {
         self.enqueue(keys);
     }
 
-    fn enqueue_all(&self) {
+    /// Queues the policies that have violations, or their pods or a peer in a namespace that changed.
+    /// After a failure it queues everything.
+    fn resync(&mut self) {
+        let mut cache = self.cache.lock();
+        if cache.pending.has_given_up() || !self.queue.is_empty() {
+            cache.pending.retry_given_up();
+            drop(cache);
+            return self.enqueue_all();
+        }
+        let changed = std::mem::take(&mut self.unsynced);
+        let affected = cache.policies.iter().filter(|(key, policy)| {
+            has_violations(&policy.outline)
+                || has_room_for_cut_violations(&policy.outline)
+                || changed.affect(&key.namespace)
+                || policy.peer_namespaces.iter().any(|namespace| changed.affect(namespace))
+        });
+        let keys = affected.map(|(key, _)| key.clone()).collect();
+        drop(cache);
+        self.enqueue(keys);
+    }
+
+    fn enqueue_all(&mut self) {
+        self.unsynced = ChangedObjects::default();
         let keys = self.cache.lock().keys();
         self.enqueue(keys);
     }

@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::ObjectMeta;
-use netenf_analysis::monitor::SharedLabels;
 use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, UnreadableObject};
 use netenf_objects::object::PolicyDocument;
+use netenf_objects::shared_labels::SharedLabels;
 use netenf_objects::{Object, ObjectNames};
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 use serde_json::Value;
@@ -117,10 +117,7 @@ impl ObjectCache {
 
     /// The namespaces that have proposals or policies.
     pub(crate) fn namespaces(&self) -> BTreeSet<String> {
-        let keys = self.proposals.keys().chain(self.policies.keys());
-        let mut names: Vec<&String> = keys.map(|key| &key.namespace).collect();
-        names.dedup();
-        names.into_iter().cloned().collect()
+        namespaces_of(&self.proposals).chain(namespaces_of(&self.policies)).cloned().collect()
     }
 
     /// Whether a NetworkPolicy for an application has this key.
@@ -293,6 +290,15 @@ impl ObjectCache {
         });
         removed.map(|((_, key), _)| key).collect()
     }
+}
+
+/// The namespaces of the keys. Reads only the first key of each.
+fn namespaces_of<V>(objects: &BTreeMap<ObjectKey, V>) -> impl Iterator<Item = &String> {
+    let first_keys = std::iter::successors(objects.keys().next(), |key| {
+        let end = ObjectKey::new(&key.namespace, char::MAX);
+        Some(objects.range(end..).next()?.0)
+    });
+    first_keys.map(|key| &key.namespace)
 }
 
 /// Converts an object of a kind that the agent writes; `None` for other kinds.

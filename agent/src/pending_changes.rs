@@ -227,6 +227,16 @@ impl PendingChanges {
         self.dropped_violations = self.dropped_violations.saturating_add(dropped);
     }
 
+    /// Adds violations that only raise counts. They need no draft, unless one may be in progress.
+    pub(crate) fn add_repeats(&mut self, key: ObjectKey, violations: Vec<Violation>) {
+        match self.changes.get_mut(&key) {
+            Some(change) if !change.is_waiting() && !change.are_counts_due => {
+                change.add_repeats(violations);
+            }
+            _ => self.add_violations(key, violations),
+        }
+    }
+
     /// Adds connections to the table of a namespace.
     pub(crate) fn add_traffic(
         &mut self,

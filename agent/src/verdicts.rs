@@ -26,7 +26,7 @@ pub(crate) enum Reach {
     Cluster,
 }
 
-/// The reach of the changes since the last flush.
+/// The reach of several changes.
 #[derive(Debug, Default)]
 pub(crate) struct ChangedObjects {
     is_cluster_wide: bool,
@@ -85,6 +85,11 @@ impl ChangedObjects {
             }
             Reach::Namespace(_) | Reach::Cluster => self.is_cluster_wide = true,
         }
+    }
+
+    /// Whether a change may affect this namespace.
+    pub(crate) fn affect(&self, namespace: &str) -> bool {
+        self.is_cluster_wide || self.namespaces.contains(namespace)
     }
 }
 

@@ -79,3 +79,34 @@ fn the_index_holds_the_workloads_after_each_change() {
         &Kind::all().collect::<BTreeSet<_>>() - &indexed
     );
 }
+
+#[rstest::rstest]
+#[case::nothing(None, false)]
+#[case::own_namespace(Some("shop"), true)]
+#[case::namespace_of_a_peer(Some("bank"), true)]
+#[case::another_namespace(Some("blog"), false)]
+#[tokio::test]
+async fn a_resync_queues_a_policy_only_after_a_change_near_it(
+    #[case] namespace: Option<&str>,
+    #[case] is_queued: bool,
+) {
+    let applied = |text: &str| Change::Applied(parse_objects("test", text).0.remove(0));
+    let policy = "
+apiVersion: networkenforcer.kubewarden.io/v1alpha1
+kind: WorkloadNetworkPolicy
+metadata: {name: web, namespace: shop}
+spec: {mode: monitor, backend: kubernetes, kubernetes: {podSelector: {}}}
+status: {rules: [{peer: {namespace: bank}, port: 1, protocol: TCP, provenance: observed, count: 1}]}";
+    let mut controller = controller();
+    controller.cache.lock().apply(&applied(policy));
+    controller.enforcement.has_changed();
+    controller.pending_kinds.send_replace(BTreeSet::new());
+    if let Some(namespace) = namespace {
+        let pod =
+            format!("apiVersion: v1\nkind: Pod\nmetadata: {{name: a, namespace: {namespace}}}");
+        controller.apply(applied(&pod), Timestamp(0));
+    }
+    assert!(controller.queue.is_empty());
+    controller.resync();
+    assert_eq!(!controller.queue.is_empty(), is_queued);
+}

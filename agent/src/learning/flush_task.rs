@@ -13,6 +13,7 @@ use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{BuildCache, Change, Direction, Snapshot, Workload};
 use netenf_objects::Index;
+use netenf_reconcile::are_repeats;
 
 use super::Learning;
 use crate::clock::now;
@@ -101,6 +102,10 @@ impl FlushTask {
         let mut cache = learning.cache.lock();
         let mut changed = cache.pending.take_keys_to_queue();
         for (key, violations) in found {
+            if cache.outline(&key).is_some_and(|policy| are_repeats(policy, &violations)) {
+                cache.pending.add_repeats(key, violations);
+                continue;
+            }
             let is_urgent = cache
                 .outline(&key)
                 .is_some_and(|policy| has_new_unexpected_denial(policy, &violations));

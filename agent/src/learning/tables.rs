@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use netenf_analysis::recorded_traffic::{GapCause, SavedTable, TableGap, namespaces_of};
+use netenf_analysis::recorded_traffic::{GapCause, KnownRows, SavedTable, TableGap, namespaces_of};
 use netenf_api::connection_table::NAME;
 use netenf_api::{ConnectionTable, ConnectionTableSpec};
 use netenf_cluster::writer::{Cause, Writer};
@@ -20,8 +20,8 @@ use super::Learning;
 use crate::clock::now;
 use crate::pending_changes::{NewTraffic, TableDraft, WrittenTable};
 
-/// Number of tables that are written at the same time.
-const WRITERS: usize = 4;
+/// Number of tables that are written at the same time. Each takes several MB until it is encoded.
+const WRITERS: usize = 2;
 
 /// How often counts and failed writes are looked at. New rows do not wait for that.
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
@@ -163,12 +163,28 @@ fn merge(
     stored: Option<&ConnectionTable>,
     draft: &TableDraft,
 ) -> (Option<ConnectionTableSpec>, WrittenTable) {
+    let version = stored.and_then(|stored| stored.metadata.resource_version.clone());
+    let unchanged = |known: Arc<KnownRows>| {
+        let increments = draft.increments.as_ref();
+        let can_wait = increments.is_none_or(|rows| !draft.is_due && known.include_table(rows));
+        let has_increments = increments.is_none();
+        can_wait.then(|| WrittenTable {
+            known,
+            version: version.clone(),
+            is_full: false,
+            has_increments,
+        })
+    };
+    if version.is_some()
+        && version == draft.version
+        && let Some(written) = unchanged(Arc::clone(&draft.known))
+    {
+        return (None, written);
+    }
     let (mut table, cause) = match stored.map(|stored| SavedTable::decode(&stored.spec)) {
         Some(Ok(table)) => {
-            let (known, increments) = (table.known_rows(), draft.increments.as_ref());
-            if increments.is_none_or(|rows| !draft.is_due && known.include_table(rows)) {
-                let has_increments = increments.is_none();
-                return (None, WrittenTable { known, is_full: false, has_increments });
+            if let Some(written) = unchanged(table.known_rows().into()) {
+                return (None, written);
             }
             (table, None)
         }
@@ -188,6 +204,6 @@ fn merge(
         table.append(increments, &draft.known);
     }
     let spec = table.encode();
-    let (known, is_full) = (table.known_rows(), table.gaps() != gaps);
-    (Some(spec), WrittenTable { known, is_full, has_increments: true })
+    let (known, is_full) = (table.known_rows().into(), table.gaps() != gaps);
+    (Some(spec), WrittenTable { known, version: None, is_full, has_increments: true })
 }

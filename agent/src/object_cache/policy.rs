@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_proposals::backend::BodyMut;
 use netenf_proposals::lifecycle::Resource;
+use netenf_reconcile::reconcile_revert;
 
 use crate::compressed::Compressed;
 
@@ -17,6 +19,8 @@ pub(crate) struct CachedPolicy {
     pub(crate) peer_namespaces: Vec<String>,
     /// `None` if its spec has no body.
     pub(crate) monitored: Option<MonitoredPolicy>,
+    /// Whether it has a time limit or waits for nodes, which no watch reports.
+    pub(crate) is_polled: bool,
     pub(super) whole: Compressed<WorkloadNetworkPolicy>,
 }
 
@@ -38,7 +42,9 @@ impl CachedPolicy {
             );
             status.uncovered = Vec::new();
         }
+        let has_time_limit = !reconcile_revert(&outline, &Time(jiff::Timestamp::MAX)).is_empty();
         Some(Self {
+            is_polled: has_time_limit || outline.waits_for_nodes(),
             outline,
             peer_namespaces: namespaces.into_iter().collect(),
             monitored: MonitoredPolicy::of(policy),

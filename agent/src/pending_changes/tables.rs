@@ -54,13 +54,17 @@ pub(crate) struct TableDraft {
     /// Whether they are written even if they have only counts and times.
     pub(crate) is_due: bool,
     pub(crate) known: Arc<KnownRows>,
+    /// The resource version of the table with these rows.
+    pub(crate) version: Option<String>,
     /// The gap that the table gets if it does not exist.
     pub(crate) if_absent: Option<GapCause>,
 }
 
 /// The table after a write.
 pub(crate) struct WrittenTable {
-    pub(crate) known: KnownRows,
+    pub(crate) known: Arc<KnownRows>,
+    /// Its resource version, unless it was changed.
+    pub(crate) version: Option<String>,
     /// Whether the write has left out rows.
     pub(crate) is_full: bool,
     /// Whether it has the increments. Otherwise they are only counts, and wait.
@@ -78,6 +82,7 @@ struct PendingTable {
     /// Whether the counts are written when it is read next.
     has_cut_violations: bool,
     known: Arc<KnownRows>,
+    version: Option<String>,
     if_absent: Option<GapCause>,
     /// The progress before the first new row in `increments`.
     written_before: Option<Progress>,
@@ -174,7 +179,7 @@ impl PendingTables {
             let had_objects = mem::replace(&mut table.has_objects, namespaces.contains(namespace));
             if had_objects && !table.has_objects {
                 // The namespace may be deleted, and a new one with its name has lost nothing.
-                (table.if_absent, table.known) = (None, Arc::default());
+                (table.if_absent, table.known, table.version) = Default::default();
             }
             table.has_objects || table.counts_since.is_some() || table.due > Some(now)
         });
@@ -206,6 +211,7 @@ impl PendingTables {
             increments: table.drafted.clone(),
             is_due: table.are_counts_due || table.has_cut_violations,
             known: Arc::clone(&table.known),
+            version: table.version.take(),
             if_absent: table.if_absent.clone(),
         }
     }
@@ -219,7 +225,8 @@ impl PendingTables {
             drop(draft);
             table.restore_drafted();
         }
-        (table.known, table.if_absent) = (written.known.into(), Some(GapCause::Deleted));
+        (table.known, table.if_absent) = (written.known, Some(GapCause::Deleted));
+        table.version = written.version;
         (table.drafted_before, table.failures, table.is_given_up) = (None, 0, false);
         table.due = (!table.are_counts_due).then_some(now + READ_INTERVAL);
         table.paused_until = written.is_full.then(|| now + FULL_PAUSE);

@@ -271,7 +271,7 @@ fn the_counts_of_a_table_are_due_after_an_hour_and_hold_nothing_back() {
     let known = draft.increments.as_ref().unwrap().known_rows();
     pending.tables.finish(
         draft,
-        WrittenTable { known, is_full: false, has_increments: true },
+        WrittenTable { known: known.into(), version: None, is_full: false, has_increments: true },
         start,
     );
 

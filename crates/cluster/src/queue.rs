@@ -119,6 +119,11 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
         follow_up
     }
 
+    /// Whether no key waits, is processed or is parked.
+    pub fn is_empty(&self) -> bool {
+        self.lock().len() == 0
+    }
+
     /// Waits until nothing is left to process, except parked keys.
     pub async fn wait_until_idle(&self) {
         loop {

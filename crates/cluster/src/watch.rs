@@ -48,6 +48,9 @@ mod tests;
 /// Maximum number of changes in the channel. The watches wait while it is full.
 const CAPACITY: usize = 256;
 
+/// The same if it carries proposals, which are a hundred times as large as pods.
+const SMALL_CAPACITY: usize = 16;
+
 /// A change in the cluster. Changes of one kind are in order, those of different kinds may not be.
 #[derive(Debug)]
 pub enum Change {
@@ -145,7 +148,8 @@ impl Watches {
     /// [`Change::Listed`], as soon as the kind is listed or found to be absent.
     pub fn start(client: &Client, metrics: Metrics) -> Self {
         let kinds = metrics.kinds.clone();
-        let (sender, changes) = mpsc::channel(CAPACITY);
+        let capacity = if kinds.contains(&Kind::Proposal) { SMALL_CAPACITY } else { CAPACITY };
+        let (sender, changes) = mpsc::channel(capacity);
         let (states_sender, states) =
             watch::channel(kinds.iter().map(|kind| (*kind, State::Starting)).collect());
         let (definitions_sender, definitions) = watch::channel(());

@@ -96,6 +96,8 @@ const MAX_OWNER_DEPTH: usize = 8;
 #[cfg_attr(test, derive(PartialEq))]
 pub struct Index {
     change_count: ChangeCount,
+    /// The labels in the rules of NetworkPolicies.
+    shared_labels: crate::shared_labels::SharedLabels,
     namespaces: BTreeMap<Arc<str>, Labels>,
     /// Their annotations for proxies, if they have any.
     namespace_proxies: BTreeMap<Arc<str>, ProxyAnnotations>,

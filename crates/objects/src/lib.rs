@@ -19,6 +19,7 @@ mod mesh_settings;
 pub mod object;
 pub mod platform;
 mod plugin;
+pub mod shared_labels;
 pub mod time;
 pub mod translation;
 

@@ -1,6 +1,7 @@
 //! Writes what was learned about a workload to its proposal or policy.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, MicroTime, Time};
+use netenf_analysis::monitor::record_violations;
 use netenf_api::{
     Gap, RuleEvidence, UncoveredPeer, Violation, WorkloadNetworkPolicy,
     WorkloadNetworkPolicyProposal,
@@ -65,6 +66,21 @@ pub fn reconcile_learned(input: &LearnedInput<'_>) -> (LearnedChange, Vec<Step>)
         }
     }
     (change, steps)
+}
+
+/// Whether the violations only raise the counts of acknowledged ones, whichever rules the policy has.
+pub fn are_repeats(policy: &WorkloadNetworkPolicy, violations: &[Violation]) -> bool {
+    let Some(status) = &policy.status else { return false };
+    let stays_acknowledged = |new: &Violation| {
+        !Successes::matter_for(new)
+            && status.acknowledged_violations.iter().any(|entry| entry.violation.id == new.id)
+    };
+    if !violations.iter().all(stays_acknowledged) {
+        return false;
+    }
+    let mut merged = policy.clone();
+    record_violations(&mut merged, violations.to_vec());
+    policy_change(policy, &merged) == LearnedChange::Counts
 }
 
 /// Creates a proposal from what was observed since the last one was deleted, if anything was.

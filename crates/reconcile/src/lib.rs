@@ -44,7 +44,7 @@ pub use cut_violation::{has_room_for_cut_violations, restore_cut_violations};
 pub use decisions::reconcile_decisions;
 pub use event::{Event, EventKind};
 pub use hook_copy::reconcile_hook_copy;
-pub use learned::{LearnedChange, LearnedInput, reconcile_learned};
+pub use learned::{LearnedChange, LearnedInput, are_repeats, reconcile_learned};
 pub use netenf_workflow::{ConnectionKey, Learning, Successes};
 pub use policy::{ExtendedState, Neighbors, NodeVersions, PolicyState, reconcile_policy};
 pub use proposal::{ProposalState, reconcile_proposal};

@@ -92,6 +92,20 @@ fn only_an_undecided_violation_is_written_for_each_retry() {
 }
 
 #[test]
+fn the_retry_of_an_acknowledged_connection_needs_no_reconciler() {
+    let mut scene = Scene::new();
+    scene.connect("web", "cache");
+    scene.acknowledge();
+    scene.connect("web", "cache");
+    for (port, is_drafted) in [(1, false), (2, true)] {
+        scene.term.add_record(Record::Flow(opened_connection("web", "cache", port, 1010)));
+        scene.term.flush(false, periodic());
+        let draft = scene.agent.learning.cache.lock().pending.draft(&key("web-egress"));
+        assert_eq!(!draft.is_empty(), is_drafted);
+    }
+}
+
+#[test]
 fn a_pruned_rule_returns_with_its_next_connection() {
     let mut scene = Scene::new();
     scene.connect("api", "cache");

@@ -34,7 +34,6 @@ pub use comparison::{Comparison, DenyingPolicy, describe_edge};
 pub use compiled::Monitor;
 pub(crate) use denial_by_others::denial_to_violation;
 use in_force::InForce;
-pub use sharing::SharedLabels;
 use traffic::TrafficEvaluator;
 pub use traffic::{DenialCause, EdgeVerdict, EndpointCache, SideVerdict};
 pub use unenforced::{EnforcementCheck, Handshakes};

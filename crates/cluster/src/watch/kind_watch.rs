@@ -27,6 +27,9 @@ const WATCH_SECONDS: u32 = 60;
 /// trimmed, and all kinds are listed at the same time.
 const PAGE_SIZE: u32 = 50;
 
+/// The same for proposals and policies. One with 50 peers takes 400 kB while it is parsed.
+const SMALL_PAGE_SIZE: u32 = 5;
+
 /// A watch counts as working after this time without an error: kube's watcher reports only
 /// failures. Whether the server answers at all is checked by [`crate::health`].
 const QUIET_PERIOD: Duration = Duration::from_secs(5);
@@ -124,7 +127,9 @@ where
 
     /// Watches one version until an error ends the watch.
     async fn watch_version(&self, api: Api<K>) -> StopReason {
-        let mut config = watcher::Config::default().timeout(WATCH_SECONDS).page_size(PAGE_SIZE);
+        let is_large = matches!(self.kind, Kind::Proposal | Kind::Policy);
+        let page_size = if is_large { SMALL_PAGE_SIZE } else { PAGE_SIZE };
+        let mut config = watcher::Config::default().timeout(WATCH_SECONDS).page_size(page_size);
         config.field_selector = self.kind.object_name().map(|name| format!("metadata.name={name}"));
         if self.kind.presence() == Presence::Supplementary
             && let Some(reason) = probe(&api, config.field_selector.clone()).await

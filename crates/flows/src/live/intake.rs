@@ -9,9 +9,14 @@ use netenf_learn::{Observation, Timestamp};
 
 use super::output::Output;
 
-/// At least this many of the latest records are recognized, and at most twice as many: the buffers
-/// of 100 Hubble nodes. It just fits a hash table of 4.5 MiB.
+/// At least this many of the latest records are recognized: the buffers of 100 Hubble nodes.
 const REMEMBERED: usize = 450_000;
+
+/// The number of tables for them. The oldest one is emptied when the newest is full.
+const TABLES: usize = 5;
+
+/// The records of one table. They just fit 1.1 MiB.
+const TABLE_SIZE: usize = REMEMBERED / (TABLES - 1);
 
 /// How far the clock of a node may be ahead.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(5);
@@ -20,8 +25,8 @@ const CLOCK_TOLERANCE: Duration = Duration::from_secs(5);
 #[derive(Default)]
 pub(super) struct SeenRecords {
     hasher: RandomState,
-    newer: HashSet<u64, RandomState>,
-    older: HashSet<u64, RandomState>,
+    /// The newest first.
+    tables: [HashSet<u64, RandomState>; TABLES],
 }
 
 // === impl SeenRecords ===
@@ -30,20 +35,21 @@ impl SeenRecords {
     /// Whether the record arrived before.
     pub(super) fn contains(&self, record: impl Hash) -> bool {
         let hash = self.hasher.hash_one(record);
-        self.newer.contains(&hash) || self.older.contains(&hash)
+        self.tables.iter().any(|table| table.contains(&hash))
     }
 
     /// Remembers a record. Returns false, and counts it, if it arrived before.
     pub(super) fn insert(&mut self, record: impl Hash, output: &Output) -> bool {
-        if self.newer.capacity() == 0 {
-            (self.newer, self.older) = (resident_table(), resident_table());
+        if self.tables[0].capacity() == 0 {
+            self.tables.fill_with(resident_table);
         }
-        if self.newer.len() >= REMEMBERED {
-            std::mem::swap(&mut self.newer, &mut self.older);
-            self.newer.clear();
+        if self.tables[0].len() >= TABLE_SIZE {
+            self.tables.rotate_right(1);
+            self.tables[0].clear();
         }
         let hash = self.hasher.hash_one(record);
-        let is_new = !self.older.contains(&hash) && self.newer.insert(hash);
+        let [newest, older @ ..] = &mut self.tables;
+        let is_new = !older.iter().any(|table| table.contains(&hash)) && newest.insert(hash);
         if !is_new {
             output.counts.send_modify(|counts| counts.repeated += 1);
         }
@@ -74,9 +80,9 @@ pub(super) fn correct_time(flow: &mut Observation, now: Timestamp, output: &Outp
 /// An empty table whose pages are in use, so that an agent's memory after a minute is that after a
 /// day, and a memory limit that is too low shows at once.
 fn resident_table() -> HashSet<u64, RandomState> {
-    let mut table = HashSet::with_capacity_and_hasher(REMEMBERED, RandomState::default());
+    let mut table = HashSet::with_capacity_and_hasher(TABLE_SIZE, RandomState::default());
     // About ten entries for each page.
-    table.extend(0..10_000);
+    table.extend(0..2_500);
     table.clear();
     table
 }

@@ -60,6 +60,7 @@ impl Index {
         let spec = policy.spec.unwrap_or_default();
         let (mut model, mut diagnostics) =
             translation::network_policy(Kind::NetworkPolicy.name(), &namespace, &name, &spec);
+        self.shared_labels.share_in(&mut model);
         let without_annotation =
             add_annotated_rules(&policy.metadata, &mut model, &mut diagnostics);
         let is_written_by_us = super::native_policy::is_ours(&policy.metadata, &model);

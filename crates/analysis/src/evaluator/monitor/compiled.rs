@@ -6,6 +6,7 @@ use std::ops::Deref;
 use std::sync::Arc;
 
 use ipnet::IpNet;
+use netenf_learn::ClusterLookup;
 use netenf_objects::index::{Index, Revision};
 use netenf_policy::address_range::{self, AddressRange};
 use netenf_policy::{Engine, Policy, PolicyObject};
@@ -24,6 +25,8 @@ pub struct Monitor {
     by_name: Arc<[usize]>,
     /// The state of the index that `compiled` has.
     revision: Revision,
+    /// The same for all of its objects; `None` until an update is complete.
+    objects: Option<u64>,
     compilations: u64,
     pub(super) compiled: Arc<CompiledPolicies>,
 }
@@ -76,6 +79,13 @@ impl Monitor {
         });
         let monitored: &Arc<[MonitoredPolicy]> = &limited.collect();
         let before = mem::replace(&mut self.monitored, Arc::clone(monitored));
+        let objects = Some(ClusterLookup::revision(&*index));
+        if (self.objects, self.revision) == (objects, index.revision())
+            && models(&before).eq(models(monitored))
+        {
+            return;
+        }
+        self.objects = None;
         // After a panic below, the next call starts from the first revision.
         let (since, revision) = (mem::take(&mut self.revision), index.revision());
         let changes = index.policy_changes(since, models(&before), models(monitored));
@@ -88,6 +98,7 @@ impl Monitor {
         let mut by_name: Vec<usize> = (0..monitored.len()).collect();
         by_name.sort_by_key(|position| monitored[*position].model.object.key());
         (self.by_name, self.revision) = (by_name.into(), revision);
+        self.objects = objects;
     }
 
     fn apply(&mut self, mut changes: BTreeMap<PolicyObject, Option<Arc<Policy>>>) {

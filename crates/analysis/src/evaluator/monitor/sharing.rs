@@ -3,17 +3,9 @@
 
 use std::sync::Arc;
 
-use foldhash::HashSet;
-use netenf_policy::{Labels, Namespaces, Peer, Policy};
+use netenf_objects::shared_labels::SharedLabels;
 
 use super::MonitoredPolicy;
-
-/// The set is emptied at this size, so that the labels of deleted workloads do not stay forever.
-const MAX_LABELS: usize = 65_536;
-
-/// The labels in selectors, of which equal ones share their memory.
-#[derive(Debug, Default)]
-pub struct SharedLabels(HashSet<Labels>);
 
 impl MonitoredPolicy {
     /// Uses the rules of its `earlier` version if they are the same, and else the shared `labels`.
@@ -22,32 +14,6 @@ impl MonitoredPolicy {
             Some(earlier) if earlier.model == self.model => self.model = Arc::clone(&earlier.model),
             _ => labels.share_in(Arc::make_mut(&mut self.model)),
         }
-    }
-}
-
-impl SharedLabels {
-    fn share_in(&mut self, policy: &mut Policy) {
-        for rules in [&mut policy.ingress, &mut policy.egress].into_iter().flatten() {
-            rules.shrink_to_fit();
-            for peer in rules.iter_mut().flat_map(|rule| &mut rule.peers) {
-                let Peer::Pods(set) = peer else { continue };
-                self.share(&mut set.pods.labels);
-                if let Namespaces::Labels(selector) = &mut set.namespaces {
-                    self.share(&mut selector.labels);
-                }
-            }
-        }
-    }
-
-    fn share(&mut self, labels: &mut Labels) {
-        if let Some(shared) = self.0.get(labels) {
-            labels.clone_from(shared);
-            return;
-        }
-        if self.0.len() >= MAX_LABELS {
-            self.0.clear();
-        }
-        self.0.insert(labels.clone());
     }
 }
 
@@ -74,6 +40,5 @@ mod tests {
             assert_eq!(later.model, policy(peer).model);
             assert_eq!(Arc::ptr_eq(&later.model, &earlier.model), is_shared);
         }
-        assert_eq!(labels.0.len(), 1);
     }
 }

@@ -48,6 +48,8 @@ pub struct Handshakes {
 pub struct EnforcementCheck {
     pods: HashMap<IpAddr, (End, Timestamp)>,
     last_scan: Option<Timestamp>,
+    /// The revision of the objects and the number of compilations at that time.
+    scanned: Option<(u64, u64)>,
     /// Those of the last check, whose answers may be in this one.
     audited: HashSet<Call>,
     proof: Option<(Call, Timestamp, String)>,
@@ -88,7 +90,9 @@ impl EnforcementCheck {
         if monitor.engine().cluster().policies.values().all(|policy| !is_in_force(policy)) {
             return self.pods.clear();
         }
-        if self.last_scan <= Some(now.minus(SCAN_INTERVAL)) {
+        let state = Some((learn::ClusterLookup::revision(&*index()), monitor.compilations()));
+        if self.scanned != state && self.last_scan <= Some(now.minus(SCAN_INTERVAL)) {
+            self.scanned = state;
             self.scan(monitor, &index, now);
         }
         let mut compiled = HashMap::default();

@@ -7,7 +7,7 @@ use super::*;
 fn the_latest_records_are_recognized_in_constant_memory() {
     let (mut seen, (output, _)) = (SeenRecords::default(), Output::for_test());
     let end = 2 * REMEMBERED + 1;
-    let capacity = |seen: &SeenRecords| seen.newer.capacity() + seen.older.capacity();
+    let capacity = |seen: &SeenRecords| seen.tables.iter().map(HashSet::capacity).sum::<usize>();
     assert!(seen.insert(0_usize, &output));
     let first_capacity = capacity(&seen);
     assert!((1..end).all(|record| seen.insert(record, &output)));
