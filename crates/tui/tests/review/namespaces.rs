@@ -146,6 +146,13 @@ fn a_replaced_row_is_only_decided_after_time_to_see_it(#[case] keys: &str, #[cas
 }
 
 #[test]
+fn a_suspended_namespace_asks_for_decisions_before_it_is_resumed() {
+    let suspended = status("shop", NamespaceState::Suspended, Some(NamespaceStep::Resume));
+    let event = NamespaceEvent::Listed(vec![suspended]);
+    listed().send(Message::Namespaces(event)).shows("shop suspended 2 3 decide");
+}
+
+#[test]
 fn missing_rights_in_one_namespace_do_not_stop_the_suspension_of_another() {
     let mut review = listed();
     review.store(StoreEvent::Forbidden).press("X").shows("the review is read-only");

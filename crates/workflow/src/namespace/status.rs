@@ -161,8 +161,7 @@ impl NamespaceStatus {
 
     /// What the user does next, in a word: `decide`, `wait`, or the name of the step.
     pub fn next(&self) -> Option<&'static str> {
-        let comes_first = matches!(self.step, Some(NamespaceStep::Monitor | NamespaceStep::Resume));
-        if !comes_first && self.undecided > Some(0) {
+        if self.step != Some(NamespaceStep::Monitor) && self.undecided > Some(0) {
             Some("decide")
         } else if matches!(self.state, NamespaceState::Monitoring { .. }) {
             Some("wait")
