@@ -169,7 +169,7 @@ fn a_user_of_one_namespace_keeps_it_within_its_share(
 }
 
 #[test]
-#[ignore = "keeps an API server busy for a minute; run it with --ignored"]
+#[ignore = "keeps an API server busy for a minute; run `make test-scale`"]
 fn a_cluster_keeps_20_000_revisions_by_default() {
     let plane = new_plane(Options::default());
     let admin = plane.admin();
