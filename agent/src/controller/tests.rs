@@ -85,8 +85,7 @@ fn the_index_holds_the_workloads_after_each_change() {
 #[case::own_namespace(Some("shop"), true)]
 #[case::namespace_of_a_peer(Some("bank"), true)]
 #[case::another_namespace(Some("blog"), false)]
-#[tokio::test]
-async fn a_resync_queues_a_policy_only_after_a_change_near_it(
+fn a_resync_queues_a_policy_only_after_a_change_near_it(
     #[case] namespace: Option<&str>,
     #[case] is_queued: bool,
 ) {
