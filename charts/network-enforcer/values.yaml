@@ -78,7 +78,7 @@ controller:
   serviceAccount:
     annotations: {}
   resources:
-    requests: {cpu: 300m, memory: 384Mi}
+    requests: {cpu: 50m, memory: 160Mi}
     limits: {memory: 1Gi}
   podSecurityContext: &nonRoot
     runAsNonRoot: true
