@@ -49,6 +49,15 @@ async fn next<const N: usize>(watches: &mut Watches, namespace: &str) -> [String
     found.try_into().unwrap()
 }
 
+/// Waits for a condition, and discards changes meanwhile, since a full channel stops the watches.
+async fn discard_until(watches: &mut Watches, what: &str, holds: impl Fn() -> bool) {
+    let discard = async { while watches.changes.recv().await.is_some() {} };
+    tokio::select! {
+        () = eventually(TIMEOUT, what, holds) => {}
+        () = discard => panic!("the watches have ended"),
+    }
+}
+
 fn policy(name: &str, namespace: &str) -> String {
     format!(
         "{{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {{name: {name}, namespace: {namespace}}}, spec: {{podSelector: {{}}}}}}"
@@ -87,7 +96,7 @@ async fn reports_each_change_once_when_the_server_restarts() {
         assert!(changes.contains(&"applied newest".to_owned()), "{changes:?}");
     }
     let states = watches.states.clone();
-    eventually(TIMEOUT, "every kind is synced again", || {
+    discard_until(&mut watches, "every kind is synced again", || {
         states.borrow().iter().all(|(kind, state)| state.problem(kind.presence()).is_none())
     })
     .await;
@@ -150,7 +159,7 @@ async fn watches_a_kind_while_its_definition_is_installed() {
     let kind =
         Kind::Evaluated(netenf_objects::object::PolicyKind::named("AdminNetworkPolicy").unwrap());
     let state = || states.borrow()[&kind].clone();
-    eventually(TIMEOUT, "the kind is absent", || state() == State::Absent).await;
+    discard_until(&mut watches, "the kind is absent", || state() == State::Absent).await;
 
     apply(DEFINITION);
     admin().await_definitions().unwrap();
@@ -161,19 +170,20 @@ async fn watches_a_kind_while_its_definition_is_installed() {
     while found.is_empty() {
         found = next_admin_policies(&mut watches).await;
     }
-    assert_eq!((found, state()), (vec!["tenants".to_owned()], State::Synced));
+    assert_eq!(found, ["tenants"]);
+    discard_until(&mut watches, "the kind is synced", || state() == State::Synced).await;
 
     admin().kubectl(&["delete", "crd", "adminnetworkpolicies.policy.networking.k8s.io"]).unwrap();
     while !next_admin_policies(&mut watches).await.is_empty() {}
-    eventually(TIMEOUT, "the kind is absent again", || state() == State::Absent).await;
+    discard_until(&mut watches, "the kind is absent again", || state() == State::Absent).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reports_kinds_that_are_forbidden() {
     let account = ControlPlane::shared().service_account("kube-system", "default").unwrap();
-    let watches = watches(&account).await;
+    let mut watches = watches(&account).await;
     let states = watches.states.clone();
-    eventually(TIMEOUT, "every kind is forbidden", || {
+    discard_until(&mut watches, "every kind is forbidden", || {
         states.borrow().values().all(|state| matches!(state, State::Forbidden(_)))
     })
     .await;
