@@ -183,7 +183,7 @@ test-oldest: deps ## The chart and the whole workflow on the oldest supported Ku
 	@CI=1 NETENF_TEST_VERSIONS=oldest tests/run.sh oldest
 
 test-upgrade: deps ## The node agent of RELEASE, built from the history, with today's controller and enforcer, as root; not part of `make test-all`
-	release=$$(tests/compat/build-release.sh $(RELEASE)); \
+	release=$$(tests/compat/build-release.sh $(RELEASE) netenf-agent); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
 	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- --include-ignored \
 	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections takeover::each)
