@@ -30,7 +30,7 @@ const RETENTION: i64 = 35 * 86_400 * SECOND;
 /// once like a new row, so this also holds after a kill.
 pub const MAX_LAG: i64 = 86_400;
 
-/// How far the tables of two ends usually differ.
+/// How far the tables of two ends usually differ, in nanoseconds.
 const USUAL_LAG: i64 = 3_600 * SECOND;
 
 /// The connections of one namespace.
@@ -68,7 +68,7 @@ impl SavedTable {
         Self { since, until: None, forgotten_at: None, rows: BTreeMap::new(), gaps: Vec::new() }
     }
 
-    /// Adds what was counted since the last call. Flows that a row already has are not counted again.
+    /// Adds what was counted since the last call. A replay of what a row has is not counted again.
     pub fn add(&mut self, passed: &[ObservedEdge], denied: &[ObservedEdge]) {
         let passed = passed.iter().map(|edge| Row::new(edge, false));
         self.add_rows(row::sum(passed.chain(denied.iter().map(|edge| Row::new(edge, true)))));

@@ -72,9 +72,11 @@ impl Row {
         })
     }
 
-    /// Adds later flows. A record that overlaps with the row repeats flows, as after a restart.
+    /// Adds later flows, also if the first of them were read again after a restart. A record that lies
+    /// within the row's time, or covers all of it, repeats its flows.
     pub(super) fn add_increment(&mut self, new: &Self) {
-        let is_later = new.edge.first >= self.edge.last && new.edge.last > self.edge.last;
+        let starts_later = new.edge.first > self.edge.first || new.edge.first >= self.edge.last;
+        let is_later = starts_later && new.edge.last > self.edge.last;
         self.join(new, if is_later { u64::saturating_add } else { u64::max });
     }
 

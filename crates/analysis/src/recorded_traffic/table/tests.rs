@@ -82,6 +82,18 @@ proptest! {
     }
 }
 
+#[rstest]
+#[case::later(100..150, 150)]
+#[case::ten_read_again(90..150, 160)]
+#[case::within(20..60, 100)]
+#[case::all_read_again(0..150, 150)]
+fn an_overlap_loses_no_count(#[case] seconds: std::ops::Range<i64>, #[case] expected: u64) {
+    let [mut stored, later] =
+        [0..100, seconds].map(|seconds| table(seconds.map(|second| call("web", "db", 80, second))));
+    stored.append(&later, &KnownRows::default());
+    assert_eq!(total(&stored), expected);
+}
+
 #[test]
 fn many_outside_clients_of_a_port_share_a_row() {
     let calls: Vec<_> = (0..900).map(|n| call(&format!("2001:db8::{n}"), "web", 443, n)).collect();
