@@ -272,7 +272,7 @@ impl<'a> Usage<'a> {
         let is_manual = any(|rule| rule.provenance == Provenance::Manual)
             || rules.iter().any(|(object, rule)| prune(object, &[rule], None).is_none());
         let is_recent = |object: &Resource| {
-            self.timeline.time_of(object).since(last_use) < self.limit.min(GRACE)
+            self.timeline.time_of(object).since(silent_since) < self.limit.min(GRACE)
         };
         let keep = if is_declared {
             Some(Keep::Declared)
@@ -336,7 +336,7 @@ impl<'a> Usage<'a> {
         let of_source = |gap: &Gap| {
             let [since, until] =
                 [&gap.since, &gap.until].map(|time| time.as_ref().map(|time| time.0.as_second()));
-            // The end of a loss is written with the counts.
+            // The end of a loss is written once a day.
             let lag = if self.is_cluster() && gap.lost.is_some() { MAX_LAG } else { 0 };
             span(since, until.map(|until| until + lag))
         };
@@ -481,3 +481,6 @@ fn declared_key(declared: &DeclaredConnection) -> Option<Key> {
         port: Some(port),
     })
 }
+
+#[cfg(test)]
+mod tests;

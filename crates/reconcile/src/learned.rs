@@ -1,5 +1,6 @@
 //! Writes what was learned about a workload to its proposal or policy.
 
+use jiff::{RoundMode, TimestampRound, Unit};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, MicroTime, Time};
 use netenf_analysis::monitor::record_violations;
 use netenf_api::{
@@ -150,7 +151,8 @@ fn policy_change(stored: &WorkloadNetworkPolicy, merged: &WorkloadNetworkPolicy)
             clear_counts(&mut status.rules, &mut status.uncovered);
             clear_numbers(&mut status.conditions, &mut status.gaps, since.as_ref());
             status.violation_count = 0;
-            for violation in status.acknowledged_violations.iter_mut().map(|one| &mut one.violation)
+            for violation in
+                status.acknowledged_violations.iter_mut().map(|entry| &mut entry.violation)
             {
                 violation.count = 0;
                 // The first repeat under the current rules shows that they still deny it.
@@ -177,15 +179,17 @@ fn compare<T: PartialEq>(
     }
 }
 
-/// Removes numbers from conditions and gaps. That a node reports again stays visible, and so does
-/// the first loss after `in_force_since`, which `confirm` asks about.
+/// Removes numbers from conditions and gaps. That a node reports again stays visible. So do the
+/// first loss of a day, for `prune`, and the first after `in_force_since`, for `confirm`.
 fn clear_numbers(conditions: &mut [Condition], gaps: &mut [Gap], in_force_since: Option<&Time>) {
     for condition in conditions {
         condition.message.retain(|letter| !letter.is_ascii_digit());
     }
+    let whole_days = TimestampRound::from((Unit::Hour, 24)).mode(RoundMode::Floor);
     for gap in gaps.iter_mut().filter(|gap| gap.lost.is_some()) {
         let reached = in_force_since.filter(|since| gap.until.as_ref() >= Some(since));
-        (gap.lost, gap.until) = (None, reached.cloned());
+        let midnight = gap.until.as_ref().and_then(|until| until.0.round(whole_days).ok());
+        (gap.lost, gap.until) = (None, reached.cloned().max(midnight.map(Time)));
     }
 }
 

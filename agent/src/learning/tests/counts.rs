@@ -1,6 +1,7 @@
 //! What waits like counts, and what must not.
 
 use netenf_api::AcknowledgedViolation;
+use netenf_learn::LostEvents;
 
 use super::*;
 use crate::pending_changes::STATUS_INTERVAL;
@@ -123,6 +124,21 @@ fn a_pruned_rule_returns_with_its_next_connection() {
     assert!(!has_rule(&scene));
     scene.connect("api", "cache");
     assert!(has_rule(&scene));
+}
+
+#[test]
+fn an_idle_object_gets_the_first_loss_of_each_day() {
+    let mut scene = Scene::new();
+    scene.connect("api", "db");
+    let ends = [1, 2, 23, 25, 30, 700].map(|hour| {
+        let time = Some(Timestamp::from_seconds(hour * 3_600));
+        let lost = LostEvents { count: 1, origin: "RING".into(), node: None, time };
+        scene.term.add_record(Record::Lost(lost));
+        scene.flush(Instant::now());
+        let status = scene.server.proposals[&key("api-egress")].status.as_ref().unwrap();
+        status.gaps[0].until.as_ref().unwrap().0.as_second() / 3_600
+    });
+    assert_eq!(ends, [1, 1, 1, 25, 25, 700]);
 }
 
 #[test]

@@ -6,6 +6,8 @@ use foldhash::fast::FixedState;
 
 use super::{Denial, Evidence, ObservedEdge, Peer, Proposal, Uncovered};
 
+const NANOSECONDS_PER_DAY: i64 = 86_400 * 1_000_000_000;
+
 // === impl Proposal ===
 
 impl Proposal {
@@ -34,8 +36,9 @@ impl Proposal {
         }
         for gap in &self.gaps {
             (&gap.node, &gap.reason, gap.since).hash(&mut hasher);
-            // The end of a loss changes with its count; that of an interruption is news.
-            gap.until.filter(|_| gap.lost.is_none()).hash(&mut hasher);
+            // The end of a loss changes with its count, so only its day is news.
+            let precision = if gap.lost.is_some() { NANOSECONDS_PER_DAY } else { 1 };
+            gap.until.map(|until| until.0 / precision).hash(&mut hasher);
         }
         // A node that reports again ends a stored gap.
         for (node, _) in self.reporting.iter() {

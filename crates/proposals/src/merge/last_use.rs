@@ -9,7 +9,7 @@ use super::rule::contains_port;
 use crate::lifecycle::peer::is_same_or_wider;
 use crate::render;
 
-/// How old the last use may get, in seconds. Every change is a write of the policy.
+/// How old the last use may get, in seconds.
 pub const LAST_USE_PRECISION: i64 = 3_600;
 
 /// Updates `lastSeen` of all rules as soon as that of one is an hour behind. `allowed` are the
