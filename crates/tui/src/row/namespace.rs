@@ -31,7 +31,7 @@ pub(crate) fn row(status: &NamespaceStatus) -> Row {
         NamespaceState::Open | NamespaceState::Monitoring { .. } | NamespaceState::Ready => {
             Tone::Plain
         }
-        NamespaceState::Trial(_) | NamespaceState::PartlyProtected => Tone::Warning,
+        NamespaceState::Trial(_) | NamespaceState::PartlyProtected { .. } => Tone::Warning,
         NamespaceState::Protected => Tone::Good,
         NamespaceState::Suspended => Tone::Bad,
         NamespaceState::Forbidden => Tone::Faint,

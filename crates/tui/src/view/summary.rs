@@ -43,7 +43,7 @@ fn advice(model: &Model, status: &NamespaceStatus) -> String {
         NamespaceState::Trial(_) => {
             format!("{name} returns to monitor mode unless you confirm. Test your application.")
         }
-        NamespaceState::PartlyProtected => {
+        NamespaceState::PartlyProtected { .. } => {
             format!("Some policies of {name} block what no rule allows.")
         }
         NamespaceState::Protected => format!("The policies of {name} block what no rule allows."),

@@ -64,7 +64,10 @@ pub enum NamespaceState {
     /// It is protected until this time, which the agent sets.
     Trial(Option<Timestamp>),
     /// Some of its policies are in protect mode, and other workloads are open.
-    PartlyProtected,
+    PartlyProtected {
+        /// Whether the others were not watched long enough for protect mode.
+        needs_time: bool,
+    },
     /// It is protected without a time limit.
     Protected,
     /// Some of its policies are suspended.
@@ -163,7 +166,11 @@ impl NamespaceStatus {
     pub fn next(&self) -> Option<&'static str> {
         if self.step != Some(NamespaceStep::Monitor) && self.undecided > Some(0) {
             Some("decide")
-        } else if matches!(self.state, NamespaceState::Monitoring { .. }) {
+        } else if matches!(
+            self.state,
+            NamespaceState::Monitoring { .. }
+                | NamespaceState::PartlyProtected { needs_time: true }
+        ) {
             Some("wait")
         } else {
             self.step.map(NamespaceStep::name)
@@ -179,7 +186,7 @@ impl NamespaceState {
             Self::Monitoring { .. } => "monitoring",
             Self::Ready => "ready",
             Self::Trial(_) => "trial",
-            Self::PartlyProtected => "partly-protected",
+            Self::PartlyProtected { .. } => "partly-protected",
             Self::Protected => "protected",
             Self::Suspended => "suspended",
             Self::Forbidden => "forbidden",
@@ -192,7 +199,7 @@ impl NamespaceState {
             Self::Monitoring { until, .. } | Self::Trial(until) => until,
             Self::Open
             | Self::Ready
-            | Self::PartlyProtected
+            | Self::PartlyProtected { .. }
             | Self::Protected
             | Self::Suspended
             | Self::Forbidden => None,
@@ -215,7 +222,7 @@ impl NamespaceState {
             Self::Open
             | Self::Ready
             | Self::Trial(None)
-            | Self::PartlyProtected
+            | Self::PartlyProtected { .. }
             | Self::Protected
             | Self::Suspended
             | Self::Forbidden => self.name().to_owned(),
@@ -267,7 +274,9 @@ fn status(
     {
         (NamespaceState::Protected, step)
     } else if objects().any(|object| object.mode() == Some(Mode::Protect)) {
-        (NamespaceState::PartlyProtected, step)
+        let needs_time =
+            step == Some(NamespaceStep::Protect) && missing_time(traffic, &own, requirements) > 0;
+        (NamespaceState::PartlyProtected { needs_time }, step)
     } else if step != Some(NamespaceStep::Protect) {
         (NamespaceState::Open, step)
     } else if let missing_time @ 1.. = missing_time(traffic, &own, requirements) {
