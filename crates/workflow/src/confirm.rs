@@ -78,7 +78,7 @@ pub fn confirm(store: &impl StoreView, selected: &[&Stored]) -> Result<Plan, Req
                 .with_hint("to remove it, repeat the command with --output-dir"),
         );
     }
-    if plan.operations.is_empty() && !store.writes_manifests() {
+    if plan.operations.is_empty() && store.is_cluster() && !store.writes_manifests() {
         plan.follow_ups.push(Level::Note.message(
             "nothing was confirmed; if the limit of a prune has passed, its rules are back",
         ));

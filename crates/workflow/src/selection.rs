@@ -160,7 +160,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
                     Subcommand::Promote.with(["namespace/NAME", "--protect", "--dry-run"]);
                 RequestError::new(
                     format!("no connection has the id {id:?}"),
-                    advice![command, " shows the ids"],
+                    advice![command, " shows the ids; for those of a release, add its -f here too"],
                 )
             })),
             ref several => {

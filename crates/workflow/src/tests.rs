@@ -401,7 +401,7 @@ fn a_rollback_says_how_blocking_changes(
 fn plans_a_confirmation(#[case] mode: Mode, #[case] limit: Option<i64>, #[case] expected: &str) {
     let mut object = policy(mode);
     lifecycle::set_time_limit(&mut object, limit);
-    let store = MemoryStore::with([object]);
+    let store = MemoryStore { is_cluster: true, ..MemoryStore::with([object]) };
     assert_eq!(described(confirm(&store, &store.all())), expected);
 }
 
