@@ -180,7 +180,7 @@ async fn watches_a_kind_while_its_definition_is_installed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn reports_kinds_that_are_forbidden() {
-    let account = ControlPlane::shared().service_account("kube-system", "default").unwrap();
+    let account = ControlPlane::shared().service_account("default", "default").unwrap();
     let mut watches = watches(&account).await;
     let states = watches.states.clone();
     discard_until(&mut watches, "every kind is forbidden", || {
@@ -190,7 +190,7 @@ async fn reports_kinds_that_are_forbidden() {
     assert_eq!(
         states.borrow()[&Kind::Pod],
         State::Forbidden(
-            "pods is forbidden: User \"system:serviceaccount:kube-system:default\" cannot list resource \
+            "pods is forbidden: User \"system:serviceaccount:default:default\" cannot list resource \
              \"pods\" in API group \"\" at the cluster scope"
                 .to_owned()
         )
