@@ -15,7 +15,7 @@ use std::time::Duration;
 use netenf_api::Mode;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
-use netenf_cluster::queue::Queue;
+use netenf_cluster::queue::{Priority, Queue};
 use netenf_cluster::watch::Change;
 use netenf_learn::Timestamp;
 use netenf_objects::{Index, Object};
@@ -150,6 +150,8 @@ impl Controller {
         let mut cache = self.cache.lock();
         let keys = cache.apply(&change);
         let dependents = keys.iter().flat_map(|key| cache.dependents(key)).collect();
+        let may_unblock = keys.union(&dependents).any(|key| cache.enforces_outdated_policy(key));
+        let priority = if may_unblock { Priority::Urgent } else { Priority::Normal };
         drop(cache);
         let mut namespaces: BTreeSet<String> =
             keys.iter().map(|key| key.namespace.clone()).collect();
@@ -164,10 +166,10 @@ impl Controller {
         // These come first, so that a demoted workload returns before it loses its own policy.
         for namespace in &namespaces {
             self.unsynced.add(Reach::Namespace(namespace.clone()));
-            self.enqueue(self.enforcement.application_keys(namespace));
+            self.enqueue(self.enforcement.application_keys(namespace), Priority::Urgent);
         }
-        self.enqueue(keys);
-        self.enqueue(dependents);
+        self.enqueue(keys, priority);
+        self.enqueue(dependents, priority);
         let is_complete = !could_reconcile && self.can_reconcile();
         if self.enforcement.has_changed() || is_complete {
             self.enqueue_all();
@@ -202,15 +204,18 @@ impl Controller {
     /// Queues the policies whose time in protect mode has passed, those that wait for nodes, and
     /// those of applications that a workload leaves now.
     fn enqueue_due(&self) {
-        self.enqueue(self.enforcement.take_due_applications());
-        let (cache, now) = (self.cache.lock(), now_in_seconds());
-        let policies = cache.policies.iter().filter(|(_, policy)| policy.is_polled);
-        let due = policies.filter(|(_, policy)| {
-            policy.outline.waits_for_nodes() || !reconcile_revert(&policy.outline, &now).is_empty()
-        });
-        let keys = due.map(|(key, _)| key.clone()).collect();
+        let mut others = self.enforcement.take_due_applications();
+        let (cache, now, mut trials) = (self.cache.lock(), now_in_seconds(), BTreeSet::new());
+        for (key, policy) in cache.policies.iter().filter(|(_, policy)| policy.is_polled) {
+            if !reconcile_revert(&policy.outline, &now).is_empty() {
+                trials.insert(key.clone());
+            } else if policy.outline.waits_for_nodes() {
+                others.insert(key.clone());
+            }
+        }
         drop(cache);
-        self.enqueue(keys);
+        self.enqueue(trials, Priority::Urgent);
+        self.enqueue(others, Priority::Normal);
     }
 
     /// Queues the protecting policies that have their pods or a peer in a namespace that changed.
@@ -219,53 +224,48 @@ impl Controller {
         let changed = std::mem::take(&mut self.changed_namespaces);
         let cache = self.cache.lock();
         self.metrics.update(&cache.policies.values().map(|policy| &policy.outline));
-        let affected = cache.policies.iter().filter(|(key, policy)| {
+        let affected = cache.policies.iter().filter(|(_, policy)| {
             policy.outline.mode_in_force() == Mode::Protect
-                && policy
-                    .peer_namespaces
-                    .iter()
-                    .chain([&key.namespace])
-                    .any(|namespace| changed.contains(namespace))
+                && policy.namespaces.iter().any(|namespace| changed.contains(namespace))
         });
         let keys = affected.map(|(key, _)| key.clone()).collect();
         drop(cache);
-        self.enqueue(keys);
+        self.enqueue(keys, Priority::Normal);
     }
 
     /// Queues the policies that have violations, or their pods or a peer in a namespace that changed.
     /// After a failure it queues everything.
     fn resync(&mut self) {
         let mut cache = self.cache.lock();
-        if cache.pending.has_given_up() || !self.queue.is_empty() {
+        if cache.pending.has_given_up() || self.queue.has_parked_keys() {
             cache.pending.retry_given_up();
             drop(cache);
             return self.enqueue_all();
         }
         let changed = std::mem::take(&mut self.unsynced);
-        let affected = cache.policies.iter().filter(|(key, policy)| {
+        let affected = cache.policies.iter().filter(|(_, policy)| {
             has_violations(&policy.outline)
                 || has_room_for_cut_violations(&policy.outline)
-                || changed.affect(&key.namespace)
-                || policy.peer_namespaces.iter().any(|namespace| changed.affect(namespace))
+                || policy.namespaces.iter().any(|namespace| changed.affect(namespace))
         });
         let keys = affected.map(|(key, _)| key.clone()).collect();
         drop(cache);
-        self.enqueue(keys);
+        self.enqueue(keys, Priority::Normal);
     }
 
     fn enqueue_all(&mut self) {
         self.unsynced = ChangedObjects::default();
         let keys = self.cache.lock().keys();
-        self.enqueue(keys);
+        self.enqueue(keys, Priority::Normal);
     }
 
-    fn enqueue(&self, keys: BTreeSet<ObjectKey>) {
+    fn enqueue(&self, keys: BTreeSet<ObjectKey>, priority: Priority) {
         if !self.can_reconcile() {
             return;
         }
         for key in keys {
-            if let Err(error) = self.queue.add(key) {
-                tracing::warn!(%error, "an object is reconciled later, at the next resync");
+            if let Err(error) = self.queue.add(key, priority) {
+                tracing::warn!(%error, "an object is reconciled later, within an hour");
             }
         }
     }

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use netenf_api::Backend;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
-use netenf_cluster::queue::Queue;
+use netenf_cluster::queue::{Priority, Queue};
 use netenf_cluster::writer::Writer;
 use netenf_flows::Delivery;
 use netenf_flows::live::{Counts, Start, State};
@@ -276,9 +276,9 @@ impl Learning {
         }
     }
 
-    fn enqueue(&self, keys: impl IntoIterator<Item = ObjectKey>) {
+    fn enqueue(&self, keys: impl IntoIterator<Item = ObjectKey>, priority: Priority) {
         for key in keys {
-            if let Err(error) = self.queue.add(key) {
+            if let Err(error) = self.queue.add(key, priority) {
                 tracing::warn!(%error, "learned changes are written later");
             }
         }

@@ -11,7 +11,7 @@ use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::ObjectMeta;
 use netenf_api::metadata::APPLICATION_LABEL;
-use netenf_api::{WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
 use netenf_cluster::Kind;
 use netenf_cluster::watch::{Change, UnreadableObject};
 use netenf_objects::object::PolicyDocument;
@@ -98,6 +98,17 @@ impl ObjectCache {
     /// The [outline](CachedPolicy::outline) of that policy.
     pub(crate) fn outline(&self, key: &ObjectKey) -> Option<&WorkloadNetworkPolicy> {
         Some(&self.policies.get(key)?.outline)
+    }
+
+    /// Whether the native policy may still block what the policy with that key no longer denies.
+    pub(crate) fn enforces_outdated_policy(&self, key: &ObjectKey) -> bool {
+        let Some(policy) = self.outline(key) else { return false };
+        let observed = policy.status.as_ref().and_then(|status| status.observed_generation);
+        // A suspension changes no generation.
+        let is_ending = policy.mode_in_force() == Mode::Monitor
+            && (policy.in_force_since().is_some() || policy.waits_for_nodes());
+        (is_ending || observed != policy.metadata.generation)
+            && self.native_metadata(NativePolicyKind::of(policy.spec.backend), key).is_some()
     }
 
     /// The proposal with that key.

@@ -347,6 +347,7 @@ impl PendingChanges {
     ) -> Vec<Violation> {
         let Some(change) = self.changes.get_mut(key) else { return Vec::new() };
         if let DraftOutcome::Skipped { keep_counts, .. } = &mut outcome {
+            // The leader before has counted a draft that ends before its last write.
             *keep_counts &= self.resumed_at.is_none() || draft.until > self.resumed_at;
         }
         if let Some((learned, _)) = &draft.learned {

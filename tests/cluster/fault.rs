@@ -15,6 +15,7 @@ use crate::{admin, apply, create_namespace};
 
 mod compaction;
 mod constant_edits;
+mod etcd;
 mod killed_agent;
 mod late_crds;
 mod leader_change;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use netenf_api::Backend;
 use netenf_cluster::Kind;
 use netenf_cluster::lease::Leadership;
-use netenf_cluster::queue::{self, Limits, Queue};
+use netenf_cluster::queue::{self, Limits, Outcome, Priority, Queue};
 use netenf_cluster::watch::{Change, UnreadableObject};
 use netenf_learn::Timestamp;
 use netenf_objects::ObjectNames;
@@ -15,6 +15,7 @@ use tokio::sync::mpsc;
 use super::Controller;
 use crate::enforcement::Enforcement;
 use crate::object_cache::SharedObjectCache;
+use crate::object_key::ObjectKey;
 
 fn deployment(name: &str) -> Object {
     let text = format!(
@@ -80,32 +81,98 @@ fn the_index_holds_the_workloads_after_each_change() {
     );
 }
 
+fn applied(text: &str) -> Change {
+    Change::Applied(parse_objects("test", text).0.remove(0))
+}
+
+/// A controller that has listed the `objects`, and has the key `earlier` in its queue.
+fn busy_controller(objects: &[&str]) -> Controller {
+    let controller = controller();
+    for object in objects {
+        controller.cache.lock().apply(&applied(object));
+    }
+    controller.enforcement.has_changed();
+    controller.pending_kinds.send_replace(BTreeSet::new());
+    controller.queue.add(ObjectKey::new("shop", "earlier"), Priority::Normal).unwrap();
+    controller
+}
+
+/// Empties the queue, and returns the names in their order.
+async fn queued(controller: &Controller) -> String {
+    let mut names = Vec::new();
+    loop {
+        tokio::select! {
+            () = controller.queue.wait_until_idle() => return names.join(" "),
+            key = controller.queue.next() => {
+                controller.queue.finish(&key, Outcome::Done);
+                names.push(key.name);
+            }
+        }
+    }
+}
+
 #[rstest::rstest]
-#[case::nothing(None, false)]
-#[case::own_namespace(Some("shop"), true)]
-#[case::namespace_of_a_peer(Some("bank"), true)]
-#[case::another_namespace(Some("blog"), false)]
-fn a_resync_queues_a_policy_only_after_a_change_near_it(
-    #[case] namespace: Option<&str>,
-    #[case] is_queued: bool,
+#[case::new_status("generation: 1", "protect", "earlier web")]
+#[case::new_rule("generation: 2", "protect", "web earlier")]
+#[case::demoted("generation: 2", "monitor", "web earlier")]
+#[case::suspended("generation: 1, annotations: {GROUP/suspended: now}", "protect", "web earlier")]
+#[case::end_of_trial(
+    "generation: 1, annotations: {GROUP/revert-at: '2020-01-01T00:00:00Z'}",
+    "protect",
+    "web earlier"
+)]
+#[tokio::test]
+async fn a_change_that_may_end_blocking_comes_first(
+    #[case] metadata: &str,
+    #[case] mode: &str,
+    #[case] expected: &str,
 ) {
-    let applied = |text: &str| Change::Applied(parse_objects("test", text).0.remove(0));
+    let native = "
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: web, namespace: shop}
+spec: {podSelector: {}}";
+    let policy = format!(
+        "
+apiVersion: GROUP/v1alpha1
+kind: WorkloadNetworkPolicy
+metadata: {{name: web, namespace: shop, {metadata}}}
+spec: {{mode: {mode}, backend: kubernetes, kubernetes: {{podSelector: {{}}}}}}
+status:
+  observedGeneration: 1
+  conditions:
+  - {{type: Enforced, status: 'True', reason: Protecting, message: '', observedGeneration: 1,
+      lastTransitionTime: '2020-01-01T00:00:00Z'}}"
+    );
+    let mut controller = busy_controller(&[native]);
+    let policy = policy.replace("GROUP", "networkenforcer.kubewarden.io");
+    controller.apply(applied(&policy), Timestamp(0));
+    controller.enqueue_due();
+    assert_eq!(queued(&controller).await, expected);
+}
+
+#[rstest::rstest]
+#[case::nothing(None, "earlier")]
+#[case::own_namespace(Some("shop"), "earlier web")]
+#[case::namespace_of_a_peer(Some("bank"), "earlier web")]
+#[case::another_namespace(Some("blog"), "earlier")]
+#[tokio::test]
+async fn a_resync_queues_a_policy_only_after_a_change_near_it(
+    #[case] namespace: Option<&str>,
+    #[case] expected: &str,
+) {
     let policy = "
 apiVersion: networkenforcer.kubewarden.io/v1alpha1
 kind: WorkloadNetworkPolicy
 metadata: {name: web, namespace: shop}
 spec: {mode: monitor, backend: kubernetes, kubernetes: {podSelector: {}}}
 status: {rules: [{peer: {namespace: bank}, port: 1, protocol: TCP, provenance: observed, count: 1}]}";
-    let mut controller = controller();
-    controller.cache.lock().apply(&applied(policy));
-    controller.enforcement.has_changed();
-    controller.pending_kinds.send_replace(BTreeSet::new());
+    let mut controller = busy_controller(&[policy]);
     if let Some(namespace) = namespace {
         let pod =
             format!("apiVersion: v1\nkind: Pod\nmetadata: {{name: a, namespace: {namespace}}}");
         controller.apply(applied(&pod), Timestamp(0));
     }
-    assert!(controller.queue.is_empty());
     controller.resync();
-    assert_eq!(!controller.queue.is_empty(), is_queued);
+    assert_eq!(queued(&controller).await, expected);
 }

@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use kube::ResourceExt as _;
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_api::{Violation, WorkloadNetworkPolicy};
+use netenf_cluster::queue::Priority;
 use netenf_flows::Receipt;
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
@@ -74,7 +75,7 @@ impl FlushTask {
             Work::Backlog => {
                 self.add_proposals(|_| false);
                 let keys = self.learning.cache.lock().pending.take_keys_to_queue();
-                self.learning.enqueue(keys);
+                self.learning.enqueue(keys, Priority::Normal);
             }
         }
         let Self { learning, snapshot, violations, built, receipts, .. } = self;
@@ -100,7 +101,7 @@ impl FlushTask {
             (&Arc::clone(&self.learning), mem::take(&mut self.violations.new_drops));
         self.report_drops(drops);
         let mut cache = learning.cache.lock();
-        let mut changed = cache.pending.take_keys_to_queue();
+        let (changed, mut urgent) = (cache.pending.take_keys_to_queue(), Vec::new());
         for (key, violations) in found {
             if cache.outline(&key).is_some_and(|policy| are_repeats(policy, &violations)) {
                 cache.pending.add_repeats(key, violations);
@@ -116,14 +117,15 @@ impl FlushTask {
             cache.pending.add_violations(key.clone(), violations);
             if is_urgent {
                 cache.pending.release_violations_of(&key);
-                changed.push(key);
+                urgent.push(key);
             }
         }
         cache.pending.finish_flush(window);
         drop(cache);
         // After the last flush, all keys are queued in the order of their importance.
         if self.flush != Flush::Final {
-            learning.enqueue(changed);
+            learning.enqueue(urgent, Priority::Urgent);
+            learning.enqueue(changed, Priority::Normal);
         }
         let funnel = self.violations.reclassify(self.built.funnel(&self.snapshot));
         let edges = self.built.working_edges();
@@ -249,7 +251,7 @@ fn evaluate(
     }
     drop(cache);
     // The reconciler clears the denials that have ended.
-    learning.enqueue(violations.watched.drain(..).map(|(key, _)| key));
+    learning.enqueue(violations.watched.drain(..).map(|(key, _)| key), Priority::Normal);
     found.retain(|_, violations| !violations.is_empty());
     found
 }

@@ -7,6 +7,7 @@ use std::sync::{Arc, RwLock};
 use std::time::{Duration, Instant};
 
 use netenf_analysis::monitor::Handshakes;
+use netenf_cluster::queue::Priority;
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Snapshot, Timestamp, Verdict};
@@ -310,7 +311,7 @@ impl Term {
         let finished = self.task(snapshot, Flush::Final, work).run();
         self.finish_flush(finished);
         let keys = self.learning.cache.lock().pending.release_all();
-        self.learning.enqueue(keys);
+        self.learning.enqueue(keys, Priority::Normal);
     }
 
     /// Takes a snapshot, for which learning pauses.
@@ -356,7 +357,7 @@ impl Term {
         }
         self.violations_released = Instant::now();
         let keys = self.learning.cache.lock().pending.release_violations();
-        self.learning.enqueue(keys);
+        self.learning.enqueue(keys, Priority::Normal);
     }
 
     /// Records that the reports of these receipts are in the pending changes.

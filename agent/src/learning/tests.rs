@@ -452,7 +452,7 @@ async fn at_the_end_one_waiting_object_does_not_delay_acknowledgements() {
         }
     }
     // No worker takes this key, so the queue is never idle.
-    agent.learning.enqueue([ObjectKey::new("shop", "waits")]);
+    agent.learning.enqueue([ObjectKey::new("shop", "waits")], queue::Priority::Normal);
     let learning = agent.learning.wait_for_facts(&mut term);
     let writing = async {
         acknowledged.wait_for(|sequence| *sequence == 1).await.unwrap();

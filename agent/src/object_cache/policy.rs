@@ -15,8 +15,8 @@ use crate::compressed::Compressed;
 pub(crate) struct CachedPolicy {
     /// The object without rules, evidence and uncovered items. It must never be written.
     pub(crate) outline: WorkloadNetworkPolicy,
-    /// The namespaces of the peers in its evidence.
-    pub(crate) peer_namespaces: Vec<String>,
+    /// Its own namespace, and those of the peers in its evidence.
+    pub(crate) namespaces: Vec<String>,
     /// `None` if its spec has no body.
     pub(crate) monitored: Option<MonitoredPolicy>,
     /// Whether it has a time limit or waits for nodes, which no watch reports.
@@ -33,7 +33,7 @@ impl CachedPolicy {
         if let Some(body) = BodyMut::of_policy(&mut outline.spec) {
             body.clear_rules();
         }
-        let mut namespaces = BTreeSet::new();
+        let mut namespaces = BTreeSet::from_iter(policy.metadata.namespace.clone());
         if let Some(status) = &mut outline.status {
             namespaces.extend(
                 std::mem::take(&mut status.rules)
@@ -46,7 +46,7 @@ impl CachedPolicy {
         Some(Self {
             is_polled: has_time_limit || outline.waits_for_nodes(),
             outline,
-            peer_namespaces: namespaces.into_iter().collect(),
+            namespaces: namespaces.into_iter().collect(),
             monitored: MonitoredPolicy::of(policy),
             whole: Compressed::new(policy)?,
         })

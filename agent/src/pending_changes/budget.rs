@@ -1,4 +1,4 @@
-//! Decides when counts and times are written that no fact takes along.
+//! Decides when counts and times are written if nothing else changes in their object.
 //!
 //! Each write stores a whole object in etcd. So all objects and tables share one budget, and get it
 //! only while the API server keeps up with the facts.
@@ -48,7 +48,8 @@ impl PendingChanges {
         self.budget.0 = Some(now);
         match target {
             Target::Object(key) => {
-                self.changes.get_mut(&key).map(|change| change.are_counts_due = true).is_some()
+                self.changes.entry(key).and_modify(|change| change.are_counts_due = true);
+                true
             }
             Target::Table(namespace) => {
                 self.tables.release_counts(&namespace);

@@ -192,7 +192,9 @@ impl PendingTables {
             None => table.increments.is_some() && !table.is_given_up,
         };
         let mut due: Vec<_> = self.tables.iter().filter(|(_, table)| is_due(table)).collect();
-        due.sort_by_key(|(_, table)| (!table.holds_back(), table.due));
+        due.sort_by_key(|(_, table)| {
+            (!table.holds_back(), now.map_or(table.counts_since, |_| table.due))
+        });
         due.into_iter().map(|(namespace, _)| namespace.clone()).collect()
     }
 

@@ -363,7 +363,8 @@ fn with_decisions<K: ResourceExt + Clone + Into<Resource>>(object: Option<&K>) -
     object.cloned().map(Into::into)
 }
 
-/// The proposal with the counts of its rules that wait, if it is promoted: they end there.
+/// The proposal with the counts of its rules that wait, if it is promoted. A policy's rules are not
+/// counted any more.
 fn with_waiting_counts<'a>(
     cache: &ObjectCache,
     key: &ObjectKey,

@@ -1,6 +1,7 @@
 //! A queue of objects to reconcile, by key.
 //!
 //! - Each key is in the queue at most once, and only one worker processes it at a time.
+//! - Urgent keys come before the others.
 //! - A failed key is retried. The pause doubles with each failure, up to a limit.
 //! - A key that the API server rejects too often is parked: it is not retried until it changes.
 //! - Failures of the API server never park a key, and the pause that the server asks for is kept.
@@ -23,7 +24,7 @@ use tokio::time::{Instant, sleep_until};
 
 use state::QueueState;
 
-pub use state::{FollowUp, Full, Limits, Outcome};
+pub use state::{FollowUp, Full, Limits, Outcome, Priority};
 
 mod state;
 
@@ -65,8 +66,15 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
     ///
     /// # Errors
     /// If the queue is full. The caller has to add the object again later.
-    pub fn add(&self, key: K) -> Result<(), Full> {
-        let added = self.change(|state| state.add(key, Instant::now()));
+    pub fn add(&self, key: K, priority: Priority) -> Result<(), Full> {
+        let urgent = (priority == Priority::Urgent).then(|| key.clone());
+        let added = self.change(|state| {
+            state.add(key, Instant::now())?;
+            if let Some(key) = &urgent {
+                state.expedite(key);
+            }
+            Ok(())
+        });
         if added.is_err() {
             self.metrics.refused.inc();
         }
@@ -119,9 +127,9 @@ impl<K: Clone + Debug + Eq + Hash + Ord> Queue<K> {
         follow_up
     }
 
-    /// Whether no key waits, is processed or is parked.
-    pub fn is_empty(&self) -> bool {
-        self.lock().len() == 0
+    /// Whether a key has failed so often that it is no longer retried.
+    pub fn has_parked_keys(&self) -> bool {
+        self.lock().parked() > 0
     }
 
     /// Waits until nothing is left to process, except parked keys.

@@ -48,7 +48,7 @@ mod tests;
 /// Maximum number of changes in the channel. The watches wait while it is full.
 const CAPACITY: usize = 256;
 
-/// The same if it carries proposals, which are a hundred times as large as pods.
+/// The same if it carries proposals, which are much larger than pods.
 const SMALL_CAPACITY: usize = 16;
 
 /// A change in the cluster. Changes of one kind are in order, those of different kinds may not be.

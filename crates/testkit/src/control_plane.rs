@@ -10,6 +10,7 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{RecvTimeoutError, channel};
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -69,7 +70,7 @@ pub struct ControlPlane {
     // Dropped in this order: each program ends before the one that it uses, and the folder is last.
     _controller_manager: Program,
     api_server: Program,
-    _etcd: Program,
+    etcd: Program,
     admin: Client,
     base: Base,
 }
@@ -165,7 +166,7 @@ impl ControlPlane {
         controller_manager.await_ready(|_| {
             admin.get("serviceaccount/default").is_ok_and(|found| found.is_object())
         })?;
-        Ok(Self { _controller_manager: controller_manager, api_server, _etcd: etcd, admin, base })
+        Ok(Self { _controller_manager: controller_manager, api_server, etcd, admin, base })
     }
 
     /// A client with all permissions.
@@ -201,6 +202,39 @@ impl ControlPlane {
     pub fn pause_api_server(&self) -> anyhow::Result<PausedApiServer<'_>> {
         self.api_server.signal(Signal::STOP)?;
         Ok(PausedApiServer { api_server: &self.api_server })
+    }
+
+    /// Runs `work` while etcd answers only once in each `pause`, as with a slow disk.
+    ///
+    /// # Errors
+    /// If etcd is not running.
+    pub fn with_slow_etcd(&self, pause: Duration, work: impl FnOnce()) -> anyhow::Result<()> {
+        std::thread::scope(|scope| {
+            let (running, end) = channel::<()>();
+            let pauses = scope.spawn(move || {
+                loop {
+                    self.etcd.signal(Signal::STOP)?;
+                    let has_ended = end.recv_timeout(pause) != Err(RecvTimeoutError::Timeout);
+                    self.etcd.signal(Signal::CONT)?;
+                    if has_ended {
+                        return Ok(());
+                    }
+                    // It answers this after the writes that have waited, however busy the machine is.
+                    self.store([["/pause".to_owned(), String::new()]].into_iter())?;
+                }
+            });
+            work();
+            drop(running);
+            pauses.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))
+        })
+    }
+
+    /// Makes etcd refuse writes as it does at its quota, or accept them again.
+    ///
+    /// # Errors
+    /// If etcd does not answer.
+    pub fn set_etcd_full(&self, is_full: bool) -> anyhow::Result<()> {
+        self.base.etcd.set_full(is_full)
     }
 
     /// Kills the API server and starts it again with the same port and data. Returns when it is

@@ -2,7 +2,7 @@
 //!
 //! Pure: the caller passes the time.
 
-use std::collections::{BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::hash::Hash;
 use std::time::Duration;
 
@@ -30,6 +30,15 @@ pub struct Limits {
 pub struct Full {
     /// Maximum number of keys.
     pub capacity: usize,
+}
+
+/// Which of the keys that are due come first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Priority {
+    /// Before all others, until an attempt leaves nothing to do.
+    Urgent,
+    /// In the order in which they became due.
+    Normal,
 }
 
 /// The result of an attempt at a key.
@@ -79,8 +88,9 @@ pub enum FollowUp {
 pub(super) struct QueueState<K> {
     limits: Limits,
     entries: HashMap<K, QueuedKey>,
-    /// In the order in which they became due.
-    ready: VecDeque<K>,
+    /// By priority and turn.
+    ready: BTreeMap<(Priority, u64), K>,
+    last_turn: u64,
     delayed: BTreeSet<(Instant, K)>,
     parked: usize,
 }
@@ -88,6 +98,9 @@ pub(super) struct QueueState<K> {
 #[derive(Debug, Clone, Copy)]
 struct QueuedKey {
     phase: Phase,
+    priority: Priority,
+    /// Rises with each change of a phase.
+    turn: u64,
     failures: u32,
     /// The end of the pause that the server asked for.
     not_before: Option<Instant>,
@@ -134,7 +147,8 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
         Self {
             limits,
             entries: HashMap::new(),
-            ready: VecDeque::new(),
+            ready: BTreeMap::new(),
+            last_turn: 0,
             delayed: BTreeSet::new(),
             parked: 0,
         }
@@ -168,6 +182,16 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
         Ok(())
     }
 
+    /// Makes a key of the queue urgent. It follows those that are urgent already.
+    pub(super) fn expedite(&mut self, key: &K) {
+        let Some(entry) = self.entries.get_mut(key) else { return };
+        entry.priority = Priority::Urgent;
+        let failures = entry.failures;
+        if let Some(key) = self.ready.remove(&(Priority::Normal, entry.turn)) {
+            self.set(key, Phase::Ready, failures);
+        }
+    }
+
     /// Retries all keys that wait after a failure after `first_pause`, as if they had changed.
     pub(super) fn retry_soon(&mut self, now: Instant) {
         let waiting: Vec<K> = self.delayed.iter().map(|(_, key)| key.clone()).collect();
@@ -183,7 +207,7 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
             let failures = self.entries.get(&key).map_or(0, |entry| entry.failures);
             self.set(key, Phase::Ready, failures);
         }
-        let key = self.ready.pop_front()?;
+        let (_, key) = self.ready.pop_first()?;
         if let Some(entry) = self.entries.get_mut(&key) {
             entry.phase = Phase::Running;
         }
@@ -257,16 +281,19 @@ impl<K: Clone + Eq + Hash + Ord> QueueState<K> {
     /// Moves a key into `phase`, and into the list of that phase.
     fn set(&mut self, key: K, phase: Phase, failures: u32) {
         self.leave_phase(&key);
+        self.last_turn += 1;
+        let (known, turn) = (self.entries.get(&key), self.last_turn);
+        let priority = known.map_or(Priority::Normal, |entry| entry.priority);
+        let not_before = known.and_then(|entry| entry.not_before);
         match phase {
-            Phase::Ready => self.ready.push_back(key.clone()),
+            Phase::Ready => drop(self.ready.insert((priority, turn), key.clone())),
             Phase::Delayed(at) | Phase::Awaiting(at) => {
                 self.delayed.insert((at, key.clone()));
             }
             Phase::Parked => self.parked += 1,
             Phase::Running | Phase::RunningAgain => {}
         }
-        let not_before = self.entries.get(&key).and_then(|entry| entry.not_before);
-        self.entries.insert(key, QueuedKey { phase, failures, not_before });
+        self.entries.insert(key, QueuedKey { phase, priority, turn, failures, not_before });
     }
 
     /// Removes a delayed or parked key from the list of its phase.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use prometheus_client::registry::Registry;
 use tokio::time::{Instant, timeout};
 
-use super::{FollowUp, Limits, Metrics, Outcome, Queue};
+use super::{FollowUp, Limits, Metrics, Outcome, Priority, Queue};
 
 #[tokio::test(start_paused = true)]
 async fn workers_wait_until_a_key_is_due() {
@@ -14,7 +14,7 @@ async fn workers_wait_until_a_key_is_due() {
         let queue = queue.clone();
         async move { queue.next().await }
     });
-    queue.add("a").unwrap();
+    queue.add("a", Priority::Normal).unwrap();
     assert_eq!(waiting.await.unwrap(), "a");
 
     let follow_up = queue.finish(&"a", Outcome::Failed);
@@ -36,7 +36,7 @@ async fn each_key_wakes_a_worker() {
     });
     tokio::task::yield_now().await;
     for key in [1, 2, 3] {
-        queue.add(key).unwrap();
+        queue.add(key, Priority::Normal).unwrap();
     }
     let mut taken = Vec::new();
     for worker in workers {
@@ -50,7 +50,7 @@ async fn each_key_wakes_a_worker() {
 #[tokio::test(start_paused = true)]
 async fn a_worker_that_never_waits_lets_other_tasks_run() {
     let queue = Arc::new(Queue::new(Limits::default(), Metrics::new(&mut Registry::default())));
-    (0..1_000).for_each(|key| queue.add(key).unwrap());
+    (0..1_000).for_each(|key| queue.add(key, Priority::Normal).unwrap());
     let worker = Arc::clone(&queue);
     tokio::spawn(async move {
         loop {
@@ -67,7 +67,7 @@ async fn a_worker_that_never_waits_lets_other_tasks_run() {
 async fn measures_the_time_of_processing() {
     let mut registry = Registry::default();
     let queue = Queue::new(Limits::default(), Metrics::new(&mut registry));
-    queue.add("a").unwrap();
+    queue.add("a", Priority::Normal).unwrap();
     tokio::time::advance(Duration::from_secs(5)).await;
     let key = queue.next().await;
     tokio::time::advance(Duration::from_secs(3)).await;
@@ -83,7 +83,8 @@ async fn measures_the_time_of_processing() {
 fn the_depth_changes_together_with_the_keys() {
     let queue = Queue::new(Limits::default(), Metrics::new(&mut Registry::default()));
     thread::scope(|scope| {
-        let adding = scope.spawn(|| (0..100_000).for_each(|key| queue.add(key).unwrap()));
+        let adding =
+            scope.spawn(|| (0..100_000).for_each(|key| queue.add(key, Priority::Normal).unwrap()));
         while !adding.is_finished() {
             let state = queue.lock();
             assert_eq!(queue.metrics.depth.get(), i64::try_from(state.len()).unwrap());

@@ -58,6 +58,15 @@ impl Etcd {
         self.call("/v3/kv/compaction", &compaction).map(drop)
     }
 
+    /// Raises or clears the alarm that etcd raises at its quota.
+    pub(super) fn set_full(&self, is_full: bool) -> anyhow::Result<()> {
+        let status = self.call("/v3/maintenance/status", &json!({}))?;
+        let action = if is_full { "ACTIVATE" } else { "DEACTIVATE" };
+        let member = &status["header"]["member_id"];
+        let alarm = json!({"action": action, "memberID": member, "alarm": "NOSPACE"});
+        self.call("/v3/maintenance/alarm", &alarm).map(drop)
+    }
+
     /// The number of all writes so far, and the bytes of their keys and values.
     pub(super) fn written(&self) -> anyhow::Result<[f64; 2]> {
         let metrics = self.request("GET /metrics", "")?;

@@ -35,6 +35,22 @@ fn each_key_is_queued_once_in_order() {
 }
 
 #[test]
+fn urgent_keys_come_first_until_they_are_done() {
+    let (mut state, now) = (QueueState::new(LIMITS), Instant::now());
+    for key in [1, 2, 3] {
+        state.add(key, now).unwrap();
+    }
+    for key in [3, 2, 3] {
+        state.expedite(&key);
+    }
+    assert_eq!([0; 2].map(|_| state.next(now)), [Some(3), Some(2)]);
+    state.finish(&3, Outcome::Done, now);
+    state.add(3, now).unwrap();
+    state.finish(&2, SERVER_DOWN, now);
+    assert_eq!([0; 4].map(|_| state.next(now + SECOND)), [Some(2), Some(1), Some(3), None]);
+}
+
+#[test]
 fn a_full_queue_accepts_only_keys_that_it_holds() {
     let (mut state, now) = (QueueState::new(LIMITS), Instant::now());
     let added = [1, 2, 3, 4, 1].map(|key| state.add(key, now));
@@ -160,6 +176,7 @@ fn all_delayed_keys_can_be_retried_soon() {
 #[derive(Debug, Clone)]
 enum Step {
     Add(u8),
+    Expedite(u8),
     Next,
     Finish(usize, Outcome),
     Wait(u64),
@@ -174,6 +191,7 @@ fn step() -> impl Strategy<Value = Step> {
     ];
     prop_oneof![
         (0..5_u8).prop_map(Step::Add),
+        (0..5_u8).prop_map(Step::Expedite),
         Just(Step::Next),
         (0..3_usize, outcome).prop_map(|(worker, outcome)| Step::Finish(worker, outcome)),
         (0..5_u64).prop_map(Step::Wait),
@@ -200,6 +218,7 @@ proptest! {
                 Step::Add(key) => if state.add(key, now).is_ok() {
                     model.pending.insert(key);
                 },
+                Step::Expedite(key) => state.expedite(&key),
                 Step::Next => if let Some(key) = state.next(now) {
                     assert!(!model.running.contains(&key));
                     model.pending.remove(&key);
