@@ -150,7 +150,7 @@ impl Controller {
         let mut cache = self.cache.lock();
         let keys = cache.apply(&change);
         let dependents = keys.iter().flat_map(|key| cache.dependents(key)).collect();
-        let may_unblock = keys.union(&dependents).any(|key| cache.enforces_outdated_policy(key));
+        let may_unblock = keys.union(&dependents).any(|key| cache.may_block_too_much(key));
         let priority = if may_unblock { Priority::Urgent } else { Priority::Normal };
         drop(cache);
         let mut namespaces: BTreeSet<String> =
@@ -255,8 +255,15 @@ impl Controller {
 
     fn enqueue_all(&mut self) {
         self.unsynced = ChangedObjects::default();
-        let keys = self.cache.lock().keys();
-        self.enqueue(keys, Priority::Normal);
+        let cache = self.cache.lock();
+        let (urgent, others): (BTreeSet<_>, _) =
+            cache.keys().into_iter().partition(|key| cache.may_block_too_much(key));
+        drop(cache);
+        for namespace in BTreeSet::from_iter(urgent.iter().map(|key| &key.namespace)) {
+            self.enqueue(self.enforcement.application_keys(namespace), Priority::Urgent);
+        }
+        self.enqueue(urgent, Priority::Urgent);
+        self.enqueue(others, Priority::Normal);
     }
 
     fn enqueue(&self, keys: BTreeSet<ObjectKey>, priority: Priority) {

@@ -100,15 +100,19 @@ impl ObjectCache {
         Some(&self.policies.get(key)?.outline)
     }
 
-    /// Whether the native policy may still block what the policy with that key no longer denies.
-    pub(crate) fn enforces_outdated_policy(&self, key: &ObjectKey) -> bool {
+    /// Whether native policies may block traffic that the policy with that key does not deny.
+    pub(crate) fn may_block_too_much(&self, key: &ObjectKey) -> bool {
         let Some(policy) = self.outline(key) else { return false };
+        let protects = policy.mode_in_force() == Mode::Protect;
+        if self.native_metadata(NativePolicyKind::of(policy.spec.backend), key).is_none() {
+            return protects && self.has_default_deny_in_force(key);
+        }
         let observed = policy.status.as_ref().and_then(|status| status.observed_generation);
+        let was_enforced = policy.in_force_since().is_some() || policy.waits_for_nodes();
         // A suspension changes no generation.
-        let is_ending = policy.mode_in_force() == Mode::Monitor
-            && (policy.in_force_since().is_some() || policy.waits_for_nodes());
-        (is_ending || observed != policy.metadata.generation)
-            && self.native_metadata(NativePolicyKind::of(policy.spec.backend), key).is_some()
+        observed != policy.metadata.generation
+            || policy.suspension().is_some()
+            || (was_enforced && !protects)
     }
 
     /// The proposal with that key.

@@ -111,6 +111,33 @@ async fn queued(controller: &Controller) -> String {
     }
 }
 
+fn native_policy(name: &str) -> String {
+    format!(
+        "
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {{name: {name}, namespace: shop}}
+spec: {{podSelector: {{}}}}"
+    )
+}
+
+/// An ingress policy whose first generation is enforced.
+fn enforced_policy(name: &str, metadata: &str, mode: &str) -> String {
+    let policy = format!(
+        "
+apiVersion: GROUP/v1alpha1
+kind: WorkloadNetworkPolicy
+metadata: {{name: {name}, namespace: shop, {metadata}}}
+spec: {{mode: {mode}, direction: Ingress, backend: kubernetes, kubernetes: {{podSelector: {{}}}}}}
+status:
+  observedGeneration: 1
+  conditions:
+  - {{type: Enforced, status: 'True', reason: Protecting, message: '', observedGeneration: 1,
+      lastTransitionTime: '2020-01-01T00:00:00Z'}}"
+    );
+    policy.replace("GROUP", netenf_api::GROUP)
+}
+
 #[rstest::rstest]
 #[case::new_status("generation: 1", "protect", "earlier web")]
 #[case::new_rule("generation: 2", "protect", "web earlier")]
@@ -126,29 +153,35 @@ async fn a_change_that_may_end_blocking_comes_first(
     #[case] metadata: &str,
     #[case] mode: &str,
     #[case] expected: &str,
+    #[values(false, true)] is_before_start: bool,
 ) {
-    let native = "
-apiVersion: networking.k8s.io/v1
-kind: NetworkPolicy
-metadata: {name: web, namespace: shop}
-spec: {podSelector: {}}";
-    let policy = format!(
-        "
-apiVersion: GROUP/v1alpha1
-kind: WorkloadNetworkPolicy
-metadata: {{name: web, namespace: shop, {metadata}}}
-spec: {{mode: {mode}, backend: kubernetes, kubernetes: {{podSelector: {{}}}}}}
-status:
-  observedGeneration: 1
-  conditions:
-  - {{type: Enforced, status: 'True', reason: Protecting, message: '', observedGeneration: 1,
-      lastTransitionTime: '2020-01-01T00:00:00Z'}}"
-    );
-    let mut controller = busy_controller(&[native]);
-    let policy = policy.replace("GROUP", "networkenforcer.kubewarden.io");
-    controller.apply(applied(&policy), Timestamp(0));
+    let policy = enforced_policy("web", metadata, mode);
+    let mut controller = busy_controller(&[&native_policy("web")]);
+    if is_before_start {
+        controller.cache.lock().apply(&applied(&policy));
+        controller.enqueue_all();
+    } else {
+        controller.apply(applied(&policy), Timestamp(0));
+    }
     controller.enqueue_due();
     assert_eq!(queued(&controller).await, expected);
+}
+
+#[rstest::rstest]
+#[case::closed("new-workloads-ingress", "protect", "web")]
+#[case::only_monitored("new-workloads-ingress", "monitor", "earlier")]
+#[case::open("new-workloads-egress", "protect", "earlier")]
+#[tokio::test]
+async fn a_new_policy_comes_first_if_a_default_deny_blocks_its_pods(
+    #[case] default_deny: &str,
+    #[case] mode: &str,
+    #[case] first: &str,
+) {
+    let native = native_policy(default_deny);
+    let default_deny = enforced_policy(default_deny, "generation: 1", "protect");
+    let mut controller = busy_controller(&[&native, &default_deny]);
+    controller.apply(applied(&enforced_policy("web", "generation: 1", mode)), Timestamp(0));
+    assert_eq!(controller.queue.next().await.name, first);
 }
 
 #[rstest::rstest]

@@ -24,15 +24,21 @@ impl ObjectCache {
             .map(|(key, policy)| (key, &policy.outline))
     }
 
+    /// The default-deny for the direction of a policy, with its key.
+    fn default_deny_for(&self, policy: &ObjectKey) -> Option<(ObjectKey, &WorkloadNetworkPolicy)> {
+        let direction = self.outline(policy)?.spec.direction?;
+        let key = ObjectKey::new(&policy.namespace, default_deny::name(direction));
+        self.outline(&key).map(|outline| (key, outline))
+    }
+
+    /// Whether the default-deny for the direction of a policy is enforced.
+    pub(super) fn has_default_deny_in_force(&self, policy: &ObjectKey) -> bool {
+        self.default_deny_for(policy).is_some_and(|(_, outline)| outline.in_force_since().is_some())
+    }
+
     /// The NetworkPolicies of the default-deny for the direction of a policy.
     pub(crate) fn default_deny_parts(&self, policy: &ObjectKey) -> Vec<NativePolicy> {
-        let Some(direction) = self.outline(policy).and_then(|policy| policy.spec.direction) else {
-            return Vec::new();
-        };
-        let owner = ObjectKey::new(&policy.namespace, default_deny::name(direction));
-        if !self.policies.contains_key(&owner) {
-            return Vec::new();
-        }
+        let Some((owner, _)) = self.default_deny_for(policy) else { return Vec::new() };
         let rest = self.native_policies.range((NetworkPolicy, owner.clone())..).map(|(key, _)| key);
         let near = rest.take_while(|(kind, key)| {
             *kind == NetworkPolicy

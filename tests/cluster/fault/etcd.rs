@@ -22,7 +22,7 @@ fn with_ended_trial(plane: &ControlPlane) -> Kubectl<'_> {
     let agent = Agent::start_alone(&account(plane), &[]);
     for name in ["web", "db"] {
         shop.apply(&policy(name, "protect"));
-        shop.wait("it is enforced", |it| it.get(&format!("networkpolicy/{name}")).is_some());
+        shop.wait("it is enforced", |shop| shop.get(&format!("networkpolicy/{name}")).is_some());
     }
     agent.stop();
     shop.run(&format!("annotate wnp/web {REVERT_AT_ANNOTATION}=2020-01-01T00:00:00Z"));
@@ -37,11 +37,12 @@ fn with_a_slow_etcd_the_lease_holds_and_a_trial_ends_before_other_writes() {
     shop.apply(&json!({"apiVersion": "v1", "kind": "List", "items": all}));
     let proxy = Proxy::start(&plane).unwrap();
     let client = proxy.client(&account(&plane)).unwrap();
-    // The places of such requests among all.
-    let places = |method: &str, kind: &str| -> Vec<usize> {
-        let requests = proxy.recorded_requests().into_iter().map(|it| it.request).enumerate();
-        let found = requests.filter(|(_, it)| it.method == method && it.is_about(kind));
-        found.map(|(place, _)| place).collect()
+    // The positions of such requests among all.
+    let positions = |method: &str, kind: &str| -> Vec<usize> {
+        let requests = proxy.recorded_requests().into_iter().map(|entry| entry.request).enumerate();
+        let found =
+            requests.filter(|(_, request)| request.method == method && request.is_about(kind));
+        found.map(|(position, _)| position).collect()
     };
 
     let work = || {
@@ -50,14 +51,16 @@ fn with_a_slow_etcd_the_lease_holds_and_a_trial_ends_before_other_writes() {
         // Ten renewals take longer than the Lease lasts.
         shop.wait("the trial has ended", |_| {
             assert!(agent.leads());
-            !places("DELETE", "networkpolicies").is_empty() && places("PUT", "leases").len() >= 10
+            !positions("DELETE", "networkpolicies").is_empty()
+                && positions("PUT", "leases").len() >= 10
         });
     };
     plane.with_slow_etcd(Duration::from_millis(300), work).unwrap();
 
-    let end = places("DELETE", "networkpolicies")[0];
-    let earlier = places("POST", "workloadnetworkpolicies").partition_point(|place| *place < end);
-    assert!(earlier < BACKLOG, "the end of the trial waited for all promotions");
+    let end = positions("DELETE", "networkpolicies")[0];
+    let earlier =
+        positions("POST", "workloadnetworkpolicies").partition_point(|position| *position < end);
+    assert!(earlier < BACKLOG * 3 / 4, "the end of the trial waited for {earlier} promotions");
     assert_eq!(shop.get("networkpolicy/web"), None);
 }
 
@@ -76,7 +79,7 @@ fn a_full_etcd_still_deletes_and_a_trial_ends_once_it_has_room() {
     assert_eq!(shop.get("networkpolicy/db"), None);
 
     plane.set_etcd_full(false).unwrap();
-    shop.wait("the trial has ended, and the other policy is enforced again", |it| {
-        it.get("networkpolicy/web").is_none() && it.get("networkpolicy/db").is_some()
+    shop.wait("the trial has ended, and the other policy is enforced again", |shop| {
+        shop.get("networkpolicy/web").is_none() && shop.get("networkpolicy/db").is_some()
     });
 }

@@ -35,7 +35,7 @@ pub struct Full {
 /// Which of the keys that are due come first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Priority {
-    /// Before all others, until an attempt leaves nothing to do.
+    /// Before all others, until an attempt succeeds.
     Urgent,
     /// In the order in which they became due.
     Normal,
