@@ -1,6 +1,8 @@
 //! Arguments that several commands share. Their doc comments are the help texts.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 use clap::builder::{OsStringValueParser, TypedValueParser as _};
@@ -66,6 +68,9 @@ pub(crate) struct GlobalArgs {
     /// Gets the messages of the store and of the agent.
     #[arg(skip)]
     pub(crate) reporter: Reporter,
+    /// The review sets this to end a change's wait for the agent.
+    #[arg(skip)]
+    pub(crate) stops_waiting: Arc<AtomicBool>,
 }
 
 // === impl GlobalArgs ===

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_testkit::control_plane::Client;
 use netenf_testkit::deadline::wait_every;
 use netenf_testkit::tmux::Tmux;
@@ -9,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, NATIVE, Namespace, POLICY};
-use crate::objects::{evidence, proposal};
+use crate::objects::{evidence, policy, proposal};
 use crate::{admin, plane};
 
 mod benchmark;
@@ -88,6 +89,24 @@ fn allows_only_the_shown_rule_and_protects_and_demotes() {
     tmux.press_until("x", "Confirm");
     tmux.press_until("y", "Demote: done");
     assert_eq!(shop.kubectl.get(NATIVE), None);
+}
+
+#[test]
+fn a_namespace_is_suspended_while_a_change_waits_for_the_agent() {
+    let plane = plane();
+    let shop = with_proposal(plane.admin(), "shop");
+    shop.apply(&policy("db", "protect"));
+    let Some(tmux) = Tmux::with_plugin(plane.admin(), 140, 30) else { return };
+    tmux.run("netenf review -n shop --filter web --timeout=1h");
+    tmux.await_text("deployment/web");
+    tmux.press_until("Enter Space w", "Write (y)");
+    tmux.press_until("y", "The change continues");
+    tmux.press_until("q X", "Confirm (y)");
+    assert_eq!(shop.get("wnpp/web").unwrap()["spec"]["kubernetes"]["egress"], Value::Null);
+    tmux.press("y");
+    shop.wait("the policy is suspended", |kubectl| {
+        kubectl.get("wnp/db").unwrap()["metadata"]["annotations"][SUSPENDED_ANNOTATION].is_string()
+    });
 }
 
 #[test]

@@ -129,6 +129,8 @@ pub enum Effect {
     DryRun(Command),
     /// Change the store.
     Start(Job),
+    /// Let the running change end as soon as it is written, without the agent's answer.
+    StopWaiting,
     /// Copy text to the clipboard.
     Copy(String),
     /// Show YAML in another program.

@@ -1,5 +1,6 @@
 //! Feeds the model with keys and the workers' messages, performs its effects, and draws it.
 
+use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, Receiver, Sender};
 use std::time::{Duration, Instant};
 use std::{io, thread};
@@ -202,8 +203,10 @@ impl<'a> Review<'a> {
                 Message::Checked(command, outcome)
             }),
             Effect::Start(job) => {
+                self.global.stops_waiting.store(false, Ordering::Relaxed);
                 self.spawn(move |global| Message::Finished(job::run(global, &job)));
             }
+            Effect::StopWaiting => self.global.stops_waiting.store(true, Ordering::Relaxed),
             Effect::Copy(text) => self.handle(Message::Notice(external::copy(&text))),
             Effect::Show(viewer, yaml) => {
                 if let Some(line) = self.lend_terminal(|_| external::show(viewer, &yaml)) {

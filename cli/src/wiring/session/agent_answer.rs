@@ -1,6 +1,7 @@
 //! Waits until the agent has acted on the changes of a command, and reports what it answers.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -66,7 +67,12 @@ impl Session {
         let Some(store) = self.cluster().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
         for key in self.written.take() {
-            let answer = await_answer(store, &key, timeout, &self.reporter);
+            let Some(answer) =
+                await_answer(store, &key, timeout, global, &self.reporter).transpose()
+            else {
+                self.reporter.send([Level::Warning.message("the agent may not have acted yet")]);
+                break;
+            };
             match answer.and_then(|object| check_answer(&object).map(|()| report(&object))) {
                 Err(error) if error.exit() == Exit::Negative => {
                     self.reporter.send([UserMessage::from(&error)]);
@@ -79,17 +85,22 @@ impl Session {
     }
 }
 
+/// Returns `None` if the user has stopped the wait.
 fn await_answer(
     store: &ClusterStore,
     key: &ResourceKey,
     timeout: Duration,
+    global: &GlobalArgs,
     reporter: &Reporter,
-) -> Result<Resource, CommandError> {
+) -> Result<Option<Resource>, CommandError> {
     let (started, mut is_reported) = (Instant::now(), false);
     loop {
+        if global.stops_waiting.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
         match store.answer(key)? {
             Answer::Done(object) if waits_for_nodes(&object) && started.elapsed() < timeout => {}
-            Answer::Done(object) => return Ok(object),
+            Answer::Done(object) => return Ok(Some(object)),
             Answer::Rejected => {
                 let ResourceKey { namespace, name, kind } = key;
                 return Err(CommandError::negative(format!(

@@ -18,7 +18,7 @@ pub(super) fn perform(model: &mut Model, action: Action) {
     if !model.offers(action) {
         return model.notify(Tone::Warning, "the review is read-only");
     }
-    if model.is_change(action) && model.running.is_some() {
+    if model.is_change(action) && model.running.is_some() && action != Action::SuspendNamespace {
         return model.notify(Tone::Warning, change::BUSY);
     }
     if model.is_change(action) && model.namespaces.has_unseen_change {

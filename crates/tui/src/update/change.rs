@@ -94,17 +94,19 @@ pub(super) fn undo_promotion(model: &mut Model) {
     check(model, Command::new(Verb::Demote(Some(target)), policies, Vec::new()));
 }
 
-/// Starts the dry run of a command.
+/// Starts the dry run of a command. It follows a running change, so that it sees all of its writes.
 pub(super) fn check(model: &mut Model, command: Command) {
     let body = vec![model.settings.command_line(&command.arguments())];
-    model.effects.push(Effect::DryRun(command.clone()));
+    let is_busy = model.running.is_some();
+    model.effects.push(if is_busy { Effect::StopWaiting } else { Effect::DryRun(command.clone()) });
     model.open_dialog(command.title(), body, Control::Checking(command, model.now));
 }
 
 /// Shows the result of a dry run, unless the user has cancelled it.
 pub(super) fn on_checked(model: &mut Model, mut command: Command, outcome: Outcome) {
     let control = model.dialog().map(|dialog| &dialog.control);
-    if !matches!(control, Some(Control::Checking(awaited, _)) if *awaited == command) {
+    let is_awaited = matches!(control, Some(Control::Checking(awaited, _)) if *awaited == command);
+    if !is_awaited || model.running.is_some() {
         return;
     }
     if command.is_for_namespace() {
@@ -202,6 +204,9 @@ pub(super) fn on_finished(model: &mut Model, outcome: Outcome) {
     }
     if outcome.status != Status::Failed {
         on_stored(model, job);
+    }
+    if let Some(Control::Checking(next, _)) = model.dialog().map(|dialog| &dialog.control) {
+        model.effects.push(Effect::DryRun(next.clone()));
     }
 }
 

@@ -160,6 +160,17 @@ fn missing_rights_in_one_namespace_do_not_stop_the_suspension_of_another() {
     assert_eq!(started, ["demote --suspend namespace/pay"]);
 }
 
+#[rstest]
+fn a_suspension_follows_a_running_change_without_waiting_for_the_agent(
+    #[values(true, false)] is_success: bool,
+) {
+    let mut review = listed();
+    review.press("p").planned(0).press("y esc X");
+    assert_eq!(review.effects.last(), Some(&Effect::StopWaiting));
+    let started = review.finished(is_success).planned(0).press("y").started();
+    assert_eq!(started, ["promote --protect namespace/shop", "demote --suspend namespace/shop"]);
+}
+
 #[test]
 fn a_confirmation_keeps_the_plan_that_was_agreed_to() {
     let mut review = listed();
