@@ -4,7 +4,7 @@ use std::sync::mpsc::{self, Receiver};
 
 use netenf_analysis::preflight::Requirements;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_workflow::{ConnectionStatus, NamespaceStatus, Namespaces, StoreView as _, UserMessage};
+use netenf_workflow::{ConnectionStatus, NamespaceStatus, Namespaces, UserMessage};
 
 use super::StateArgs;
 use super::session::Session;
@@ -33,14 +33,9 @@ impl NamespaceList {
         if only.is_none() {
             session.read_all_tables();
         }
-        let read = |namespace: Option<&str>| {
-            let namespace = namespace.map(str::to_owned);
-            let scope =
-                GlobalArgs { all_namespaces: namespace.is_none(), namespace, ..global.clone() };
-            session.expected_traffic(&StateArgs::default(), &scope)
-        };
-        // Without the right to list the workloads, the policies still show the state.
-        let traffic = read(only).or_else(|_| session.traffic());
+        let namespace = only.map(str::to_owned);
+        let scope = GlobalArgs { all_namespaces: only.is_none(), namespace, ..global.clone() };
+        let traffic = session.expected_traffic(&StateArgs::default(), &scope);
         session.replace_reporter(reporter);
         let traffic = traffic?;
         Ok(Self { namespaces: Namespaces::new(&*session, &traffic, requirements, only), traffic })

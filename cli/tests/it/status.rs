@@ -145,6 +145,16 @@ fn check_fails_on_errors_and_without_flows() {
 }
 
 #[test]
+fn lists_no_namespace_if_its_objects_cannot_be_read() {
+    let environment = Environment::with_proposals();
+    environment.write("state.yaml", "items: [");
+    let run = environment.run("status --dir policies");
+    assert_eq!(run.code, 0, "{run}");
+    assert!(run.stdout.starts_with("objects "), "{run}");
+    assert!(run.stderr.starts_with("warning: cannot list the namespaces: "), "{run}");
+}
+
+#[test]
 fn reports_counts_over_the_limits_of_a_folder() {
     let environment = Environment::with_proposals();
     let status: serde_json::Value =

@@ -170,9 +170,9 @@ fn a_team_needs_only_its_own_table_and_works_without_it() {
     learn(&feed, &agent, WEB_CALL);
     learn(&feed, &agent, JOB_CALL);
     admin.run(MONITOR);
-    for (name, more, code, expected) in [
-        ("current", ",connectiontables", 1, "203.0.113.9"),
-        ("released", "", 0, "cannot be read (you may not list connectiontables)"),
+    for (name, more, code, expected, is_counted) in [
+        ("current", ",connectiontables", 1, "203.0.113.9", true),
+        ("released", "", 0, "cannot be read (you may not list connectiontables)", false),
     ] {
         let resources = format!(
             "workloadnetworkpolicies,workloadnetworkpolicyproposals,pods,deployments,cronjobs{more}"
@@ -181,7 +181,11 @@ fn a_team_needs_only_its_own_table_and_works_without_it() {
         shop.run(&format!("create rolebinding {name} --role={name} --user={name}"));
         let client = plane.user(name, None).unwrap();
         shop.wait("the role is in force", |_| client.kubectl(&["get", "wnp", "-n=shop"]).is_ok());
-        User { client: &client, ..admin }.expect(DIFF, code, expected);
+        let user = User { client: &client, ..admin };
+        user.expect(DIFF, code, expected);
+        let status: serde_json::Value = user.run("status -o json").parse().unwrap();
+        assert_eq!(status["namespaces"][0]["name"], "shop");
+        assert_eq!(status["namespaces"][0]["undecided"].is_number(), is_counted, "{status}");
     }
 }
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use netenf_api::{GROUP, Gap};
 use netenf_client::{ClientError, Connection, version_skew};
 use netenf_store::Resource;
-use netenf_workflow::{Level, NamespaceStatus};
+use netenf_workflow::NamespaceStatus;
 use serde::Serialize;
 
 use super::namespaces::{self, NamespaceJson};
@@ -66,13 +66,7 @@ pub(super) fn run(
     let mut session =
         rights.contains(&("view", true)).then(|| Session::open(global)).transpose()?;
     let namespaces = match &mut session {
-        Some(session) => namespaces::read(session, global, only).unwrap_or_else(|error| {
-            let cause = error.describe(output::place());
-            global
-                .reporter
-                .send([Level::Warning.message(format!("cannot list the namespaces: {cause}"))]);
-            Vec::new()
-        }),
+        Some(session) => namespaces::read(session, global, only),
         None => Vec::from_iter(namespace.map(NamespaceStatus::forbidden)),
     };
     let unenforced = DenialReports::read(global).unenforced();

@@ -1,12 +1,11 @@
 //! The list of namespaces with which `status` begins. The review opens on the same one.
 
 use netenf_analysis::preflight::Requirements;
-use netenf_workflow::NamespaceStatus;
+use netenf_workflow::{Level, NamespaceStatus};
 use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::clock;
-use crate::error::CommandError;
 use crate::output::{self, Table};
 use crate::wiring::namespace_list::NamespaceList;
 use crate::wiring::session::Session;
@@ -23,13 +22,20 @@ pub(super) struct NamespaceJson<'a> {
     next: Option<&'static str>,
 }
 
-/// All namespaces, or `only` one.
+/// All namespaces, or `only` one. A failure is a warning, since the rest of the status may explain it.
 pub(super) fn read(
     session: &mut Session,
     global: &GlobalArgs,
     only: Option<&str>,
-) -> Result<Vec<NamespaceStatus>, CommandError> {
-    Ok(NamespaceList::read(session, global, &Requirements::default(), only)?.statuses().to_vec())
+) -> Vec<NamespaceStatus> {
+    match NamespaceList::read(session, global, &Requirements::default(), only) {
+        Ok(list) => list.statuses().to_vec(),
+        Err(error) => {
+            let text = format!("cannot list the namespaces: {}", error.describe(output::place()));
+            global.reporter.send([Level::Warning.message(text)]);
+            Vec::new()
+        }
+    }
 }
 
 /// The table and an empty line; nothing without namespaces.

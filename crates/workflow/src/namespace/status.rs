@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use k8s_openapi::jiff::Timestamp;
 use netenf_analysis::preflight::Requirements;
-use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_analysis::recorded_traffic::{GapCause, RecordedTraffic};
 use netenf_api::{Backend, Mode};
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
@@ -39,6 +39,7 @@ pub struct NamespaceStatus {
     /// How far it is.
     pub state: NamespaceState,
     /// The number of connections that are or would be blocked, and that nobody has decided.
+    /// It is unknown instead of zero if the table of connections cannot be read.
     pub undecided: Option<usize>,
     /// The number of pods that our policies do not isolate in each direction. A workload counts as
     /// one pod if the objects have no pods, and without any objects the number is unknown.
@@ -130,7 +131,10 @@ impl Namespaces {
             keys.map(Resource::key).flat_map(|key| [key.counterpart(), key]).collect();
         let undecided = table.undecided_by_namespace(|entry| deciding.contains(&entry.object));
         for status in &mut statuses {
-            status.undecided = Some(undecided.get(&status.name).map_or(0, Vec::len));
+            let mut gaps = traffic.table_gaps.get(&status.name).into_iter().flatten();
+            let is_unread = gaps.any(|gap| matches!(gap.cause, GapCause::Unreadable(_)));
+            let count = undecided.get(&status.name).map_or(0, Vec::len);
+            status.undecided = (count > 0 || !is_unread).then_some(count);
         }
         Self { statuses, table, undecided, deciding }
     }
