@@ -253,6 +253,8 @@ fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
                 .message(format!("all policies of {namespace} are in protect mode already"))]);
     }
     let is_in_files = has_trial && args.gitops.is_some() && args.dry_run.mode.is_none();
+    let is_only_in_folder =
+        global.cluster.is_none() && args.gitops.is_none() && args.dry_run.mode.is_none();
     let trial = match end_of_trial {
         Some(time) => {
             Some(format!("the trial ends at {time}, and the policies return to monitor mode"))
@@ -267,6 +269,10 @@ fn protect(global: &GlobalArgs, args: &Args, namespace: &str) -> Result<Exit, Co
     if let Some(trial) = trial {
         let command = Subcommand::Confirm.with([format!("namespace/{namespace}")]);
         report_advice(advice![format!("{trial}; test your application, and then run "), command]);
+    } else if is_changed && exit == Exit::Done && is_only_in_folder {
+        let target = format!("namespace/{namespace}");
+        let command = Subcommand::Export.with([&target, "--output-dir", "deploy"]);
+        report_advice(advice!["next: run ", command, ", and apply its files to the cluster"]);
     }
     Ok(exit)
 }
