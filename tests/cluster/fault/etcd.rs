@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use netenf_api::metadata::REVERT_AT_ANNOTATION;
 use netenf_testkit::control_plane::proxy::Proxy;
-use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::control_plane::{Client, ControlPlane, Options};
 use serde_json::{Value, json};
 
 use super::promoted;
@@ -17,9 +17,9 @@ use crate::{new_plane, refusal};
 const BACKLOG: usize = 200;
 
 /// A namespace without an agent, in which the time of the enforced policy `web` has passed.
-fn with_ended_trial(plane: &ControlPlane) -> Kubectl<'_> {
+fn with_ended_trial<'a>(plane: &'a ControlPlane, account: &Client) -> Kubectl<'a> {
     let shop = Kubectl::in_new_namespace(plane.admin(), "shop");
-    let agent = Agent::start_alone(&account(plane), &[]);
+    let agent = Agent::start_alone(account, &[]);
     for name in ["web", "db"] {
         shop.apply(&policy(name, "protect"));
         shop.wait("it is enforced", |shop| shop.get(&format!("networkpolicy/{name}")).is_some());
@@ -32,11 +32,12 @@ fn with_ended_trial(plane: &ControlPlane) -> Kubectl<'_> {
 #[test]
 fn with_a_slow_etcd_the_lease_holds_and_a_trial_ends_before_other_writes() {
     let plane = new_plane(Options::default());
-    let shop = with_ended_trial(&plane);
+    let account = account(&plane);
+    let shop = with_ended_trial(&plane, &account);
     let all: Vec<Value> = (0..BACKLOG).map(|number| promoted(&format!("api-{number}"))).collect();
     shop.apply(&json!({"apiVersion": "v1", "kind": "List", "items": all}));
     let proxy = Proxy::start(&plane).unwrap();
-    let client = proxy.client(&account(&plane)).unwrap();
+    let client = proxy.client(&account).unwrap();
     // The positions of such requests among all.
     let positions = |method: &str, kind: &str| -> Vec<usize> {
         let requests = proxy.recorded_requests().into_iter().map(|entry| entry.request).enumerate();
@@ -60,6 +61,7 @@ fn with_a_slow_etcd_the_lease_holds_and_a_trial_ends_before_other_writes() {
     let end = positions("DELETE", "networkpolicies")[0];
     let earlier =
         positions("POST", "workloadnetworkpolicies").partition_point(|position| *position < end);
+    println!("{earlier} of {BACKLOG} promotions came before the end of the trial");
     assert!(earlier < BACKLOG * 3 / 4, "the end of the trial waited for {earlier} promotions");
     assert_eq!(shop.get("networkpolicy/web"), None);
 }
@@ -67,8 +69,8 @@ fn with_a_slow_etcd_the_lease_holds_and_a_trial_ends_before_other_writes() {
 #[test]
 fn a_full_etcd_still_deletes_and_a_trial_ends_once_it_has_room() {
     let plane = new_plane(Options::default());
-    let shop = with_ended_trial(&plane);
     let client = account(&plane);
+    let shop = with_ended_trial(&plane, &client);
     plane.set_etcd_full(true).unwrap();
     assert!(refusal(shop.try_run("annotate wnp/db a=b")).contains("database space exceeded"));
     let agent = Agent::start(&client, "one");
