@@ -40,7 +40,8 @@ impl MissingPolicies {
         let workloads = workloads(store, index, namespace)?;
         let backend =
             own.first().copied().or(objects().next()).map(Resource::backend).ok_or_else(|| {
-                let hint = advice![Subcommand::Learn, " shows whether flows arrive"];
+                let wait = if store.is_cluster() { "a new agent needs a minute; " } else { "" };
+                let hint = advice![wait, Subcommand::Learn, " shows whether flows arrive"];
                 RequestError::new("nothing was learned yet, in any namespace", hint)
             })?;
         let ignored = own.iter().filter(|object| {
