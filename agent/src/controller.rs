@@ -259,7 +259,8 @@ impl Controller {
         let (urgent, others): (BTreeSet<_>, _) =
             cache.keys().into_iter().partition(|key| cache.may_block_too_much(key));
         drop(cache);
-        for namespace in BTreeSet::from_iter(urgent.iter().map(|key| &key.namespace)) {
+        let namespaces: BTreeSet<_> = urgent.iter().map(|key| &key.namespace).collect();
+        for namespace in namespaces {
             self.enqueue(self.enforcement.application_keys(namespace), Priority::Urgent);
         }
         self.enqueue(urgent, Priority::Urgent);
