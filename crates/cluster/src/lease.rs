@@ -23,7 +23,7 @@ use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use tokio::sync::{oneshot, watch};
 use tokio::task::JoinHandle;
-use tokio::time::{Instant, sleep, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::writer::{Cause, WriteError, Writer};
 use election::{Election, LeaseAction};
@@ -41,7 +41,8 @@ pub struct Timing {
     pub duration: Duration,
     /// A leader that could not renew the Lease for this long stops leading.
     pub renew_deadline: Duration,
-    /// Time between two attempts to get or renew the Lease.
+    /// Time between the starts of two attempts to get or renew the Lease. So a slow answer does not
+    /// also delay the next renewal.
     pub retry_period: Duration,
 }
 
@@ -231,11 +232,12 @@ struct ElectionLoop {
 impl ElectionLoop {
     async fn run(mut self, mut released: oneshot::Receiver<()>) {
         loop {
+            let next_attempt = Instant::now() + self.timing.retry_period;
             self.attempt().await;
             self.publish();
             tokio::select! {
                 _ = &mut released => break,
-                () = sleep(self.timing.retry_period) => {}
+                () = sleep_until(next_attempt) => {}
             }
         }
         self.release().await;
@@ -310,3 +312,6 @@ fn error_with_causes(error: &dyn std::error::Error) -> String {
     std::iter::successors(error.source(), |error| error.source())
         .fold(error.to_string(), |text, source| format!("{text}: {source}"))
 }
+
+#[cfg(test)]
+mod tests;
