@@ -72,8 +72,13 @@ fn only_a_permitted_port_forward_reaches_the_grpc_api() {
     let refusal = forwarded_status(&agent).unwrap_err();
     assert!(refusal.contains(r#"cannot create resource "pods/portforward""#), "{refusal}");
     grant("forwarder", "create", "pods/portforward");
-    let status = forwarded_status(&agent).unwrap();
-    assert_eq!((&*status.pod, status.role().as_str_name()), (agent.name(), "ROLE_ACTIVE"));
+    // On a busy machine, the leader may change at any time.
+    wait("the leader reports its role", || {
+        let agent = Agent::leader();
+        let status = forwarded_status(&agent).unwrap();
+        assert_eq!(status.pod, agent.name());
+        status.role().as_str_name() == "ROLE_ACTIVE"
+    });
 }
 
 #[test]
