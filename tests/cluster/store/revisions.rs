@@ -135,6 +135,31 @@ fn the_longest_histories_of_the_cluster_are_shortened_first() {
     User { client: admin, namespace: "shop" }.expect("rollback web --timeout 0s", 0, "revision 5");
 }
 
+#[test]
+fn the_rollback_target_of_an_older_plugin_stays() {
+    let plane = plane();
+    let admin = plane.admin();
+    let shop = Kubectl::in_new_namespace(admin, "shop");
+    let user = User { client: admin, namespace: "shop" };
+    change(admin, "shop", "web", "", "");
+    // Versions up to 0.3 store what `history` prints, without a hash of the spec.
+    shop.run("label wnpr --all networkenforcer.kubewarden.io/spec-");
+    let mut revision = shop.get("wnpr/web-2").unwrap();
+    let mut history: Value = user.run("history web -o json").parse().unwrap();
+    revision["spec"] = history["items"][1]["revision"].take();
+    for number in [3, 4] {
+        let labels = &revision["metadata"]["labels"];
+        revision["metadata"] = json!({"name": format!("web-{number}"), "labels": labels});
+        revision["spec"]["revision"] = json!(number);
+        admin.request("POST", &path("shop"), &revision).unwrap();
+    }
+
+    change(admin, "shop", "db", "", "0");
+
+    assert_eq!(names(admin, "shop"), "db-1 db-2 web-1 web-4");
+    user.expect("rollback web --timeout 0s", 0, "revision 1");
+}
+
 #[rstest]
 #[case::one_of_three_policies(true, "12", "web-3 web-4 web-5 web-6")]
 #[case::one_of_200_namespaces(false, "600", "web-4 web-5 web-6")]

@@ -85,9 +85,8 @@ fn list(
     (namespace, name): (&str, &str),
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Vec<StoredRevision>, ClientError> {
-    let parameters = ListParams::default().labels(&format!("{HISTORY_LABEL}={}", hash(name)));
     let operation = format!("read the history of {namespace}/{name}");
-    let list = send(connection, &operation, requests(namespace).list(&parameters))?;
+    let list = list_labelled(connection, (namespace, &hash(name)), &operation)?;
     let is_own = |revision: &Revision| {
         let key = revision.object.key();
         key.namespace == namespace && key.name == name
@@ -107,6 +106,16 @@ fn list(
     }
     history.sort_by_key(|stored| stored.revision.number);
     Ok(history)
+}
+
+/// The list of a namespace's revisions with that value of [`HISTORY_LABEL`].
+fn list_labelled(
+    connection: &Connection,
+    (namespace, label): (&str, &str),
+    operation: &str,
+) -> Result<Value, ClientError> {
+    let parameters = ListParams::default().labels(&format!("{HISTORY_LABEL}={label}"));
+    send(connection, operation, requests(namespace).list(&parameters))
 }
 
 // === impl StoredRevision ===
@@ -167,8 +176,7 @@ fn create(
 ) -> Result<StoredRevision, ClientError> {
     let key = record.object.key();
     let mut revision = record.clone().numbered(last + 1);
-    let spec = hash(&json!(record.object)["spec"].to_string());
-    let mut labels = json!({HISTORY_LABEL: hash(&key.name), SPEC_LABEL: spec});
+    let mut labels = json!({HISTORY_LABEL: hash(&key.name), SPEC_LABEL: spec_hash(&record.object)});
     loop {
         // If all names are taken, somebody has created them for that purpose.
         let metadata = if revision.number <= last + ATTEMPTS {
@@ -216,6 +224,11 @@ fn requests(namespace: &str) -> Request {
 fn object_name(revision: &Revision) -> String {
     let name = revision.object.key().name;
     format!("{}-{}", if name.len() > 232 { hash(&name) } else { name }, revision.number)
+}
+
+/// The value of [`SPEC_LABEL`].
+fn spec_hash(object: &Resource) -> String {
+    hash(&json!(object)["spec"].to_string())
 }
 
 /// A value for a label, which cannot hold every name.

@@ -1,7 +1,7 @@
 //! Limits the number of revisions in the whole cluster.
 //!
 //! The API server counts them, so a command below the limit lists nothing. Above it, only metadata
-//! is listed. A user who may not delete revisions everywhere keeps each namespace that they change
+//! is listed, and the histories of older plugins that are about to be shortened. A user who may not delete revisions everywhere keeps each namespace that they change
 //! within its share of the limit.
 
 use std::cmp::Reverse;
@@ -13,7 +13,7 @@ use netenf_api::GROUP;
 use netenf_api::metadata::{BY_REVIEWER_LABEL, HISTORY_LABEL};
 use netenf_store::Applied;
 
-use super::{RESOURCE, SPEC_LABEL, delete, hash, warning};
+use super::{RESOURCE, SPEC_LABEL, delete, encoding, hash, list_labelled, spec_hash, warning};
 use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::list::Collection;
@@ -114,7 +114,8 @@ fn trim(
     }
     // The revisions are listed first, so that those of an object that is created in between are
     // not taken for those of a deleted one.
-    let entries: Vec<Entry> = revisions.metadata(connection)?.into_iter().map(Entry::new).collect();
+    let mut entries: Vec<Entry> =
+        revisions.metadata(connection)?.into_iter().map(Entry::new).collect();
     if entries.len() <= limit {
         return Ok(());
     }
@@ -126,10 +127,36 @@ fn trim(
         }
     }
     // One percent of room saves the next commands from listing again.
-    let excess = entries.len() - limit + limit / 100;
-    for entry in deletion_order(&entries, &existing).into_iter().take(excess.min(*budget)) {
+    let count = (entries.len() - limit + limit / 100).min(*budget);
+    let first = deletion_order(&entries, &existing).into_iter().take(count);
+    let shortened: BTreeSet<_> = first.map(|entry| entry.history.clone()).collect();
+    entries.retain(|entry| shortened.contains(&entry.history));
+    for history in shortened.intersection(&existing) {
+        read_missing_specs(connection, history, &mut entries)?;
+    }
+    for entry in deletion_order(&entries, &existing).into_iter().take(count) {
         delete(connection, &entry.history.0, &entry.name)?;
         *budget -= 1;
+    }
+    Ok(())
+}
+
+/// Reads the specs that the metadata of a history lacks, since they show what a rollback needs.
+fn read_missing_specs(
+    connection: &Connection,
+    history: &HistoryKey,
+    entries: &mut [Entry],
+) -> Result<(), ClientError> {
+    let is_missing = |entry: &Entry| entry.history == *history && entry.spec.is_none();
+    if !entries.iter().any(is_missing) {
+        return Ok(());
+    }
+    let list = list_labelled(connection, (&history.0, &history.1), "read old revisions")?;
+    for entry in entries.iter_mut().filter(|entry| is_missing(entry)) {
+        let mut items = list["items"].as_array().into_iter().flatten();
+        let item = items.find(|item| item["metadata"]["name"] == entry.name);
+        let revision = item.and_then(|item| encoding::decode(&item["spec"]).ok());
+        entry.spec = revision.map(|revision| spec_hash(&revision.object));
     }
     Ok(())
 }
