@@ -382,6 +382,17 @@ fn a_suspended_namespace_is_not_reported_as_protected() {
 }
 
 #[test]
+fn resuming_counts_each_undecided_connection_once() {
+    let environment = monitored();
+    protect(&environment, "");
+    environment.run_ok("demote namespace/shop --suspend --dir policies");
+    learn_calls_of_db(&environment, 7000..7002);
+    let run = environment.run("promote namespace/shop --resume --dir policies");
+    let counts: Vec<_> = run.stderr.lines().filter(|line| line.contains("undecided")).collect();
+    assert_eq!(counts, ["warning: protect mode denies 2 undecided connections"], "{run}");
+}
+
+#[test]
 fn the_port_of_a_service_is_refused_for_that_of_its_pods() {
     let command = "allow --from sts/db --to deploy/api:80 -n shop --dir policies";
     let run = monitored_network("cilium").run(command);

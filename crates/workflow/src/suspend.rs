@@ -76,15 +76,6 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     for stored in selected.iter().filter(|stored| stored.object.suspension().is_some()) {
         let mut policy = stored.object.clone();
         policy.set_annotation(SUSPENDED_ANNOTATION, None);
-        if let count @ 1.. = Table::listed([&policy], &Index::default()).questions().len()
-            && policy.mode() == Some(Mode::Protect)
-        {
-            plan.warnings.push(Level::Warning.message(format!(
-                "{} has {}, which protect mode denies",
-                policy.key(),
-                pluralize(count, "undecided connection")
-            )));
-        }
         plan.add_result(policy.key(), format!("resumed ({})", State::of(&policy).as_str()));
         plan.operations.push(stored.replace(policy));
     }
@@ -96,6 +87,11 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
                 " lists those that are"
             ],
         ));
+    }
+    let protecting = plan.objects().filter(|policy| policy.mode() == Some(Mode::Protect));
+    if let count @ 1.. = Table::listed(protecting, &Index::default()).questions().len() {
+        let text = format!("protect mode denies {}", pluralize(count, "undecided connection"));
+        plan.warnings.push(Level::Warning.message(text));
     }
     plan.operations
         .sort_by_key(|change| change.object().is_some_and(default_deny::is_default_deny));
