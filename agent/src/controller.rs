@@ -163,10 +163,9 @@ impl Controller {
         self.update_index(change, time);
         self.unsynced.add(reach.clone());
         self.cache.lock().changed.add(reach);
-        // These come first, so that a demoted workload returns before it loses its own policy.
-        for namespace in &namespaces {
-            self.unsynced.add(Reach::Namespace(namespace.clone()));
-            self.enqueue(self.enforcement.application_keys(namespace), Priority::Urgent);
+        self.enqueue_applications(&namespaces);
+        for namespace in namespaces {
+            self.unsynced.add(Reach::Namespace(namespace));
         }
         self.enqueue(keys, priority);
         self.enqueue(dependents, priority);
@@ -259,12 +258,17 @@ impl Controller {
         let (urgent, others): (BTreeSet<_>, _) =
             cache.keys().into_iter().partition(|key| cache.may_block_too_much(key));
         drop(cache);
-        let namespaces: BTreeSet<_> = urgent.iter().map(|key| &key.namespace).collect();
+        self.enqueue_applications(&urgent.iter().map(|key| key.namespace.clone()).collect());
+        self.enqueue(urgent, Priority::Urgent);
+        self.enqueue(others, Priority::Normal);
+    }
+
+    /// Queues the policies of these namespaces' applications. They come before all other keys, so
+    /// that a demoted workload returns to them before it loses its own policy.
+    fn enqueue_applications(&self, namespaces: &BTreeSet<String>) {
         for namespace in namespaces {
             self.enqueue(self.enforcement.application_keys(namespace), Priority::Urgent);
         }
-        self.enqueue(urgent, Priority::Urgent);
-        self.enqueue(others, Priority::Normal);
     }
 
     fn enqueue(&self, keys: BTreeSet<ObjectKey>, priority: Priority) {
