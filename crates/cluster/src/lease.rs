@@ -236,6 +236,7 @@ impl ElectionLoop {
             self.attempt().await;
             self.publish();
             tokio::select! {
+                biased;
                 _ = &mut released => break,
                 () = sleep_until(next_attempt) => {}
             }
