@@ -389,7 +389,9 @@ fn resuming_counts_each_undecided_connection_once() {
     learn_calls_of_db(&environment, 7000..7002);
     let run = environment.run("promote namespace/shop --resume --dir policies");
     let counts: Vec<_> = run.stderr.lines().filter(|line| line.contains("undecided")).collect();
-    assert_eq!(counts, ["warning: protect mode denies 2 undecided connections"], "{run}");
+    assert!(matches!(counts[..], [line] if line.contains("denies 2 undecided")), "{run}");
+    assert!(environment.run_ok("violations -A --dir policies").contains("7001"));
+    assert!(run.stderr.contains("kubectl netenf violations -A --dir policies lists them"), "{run}");
 }
 
 #[test]

@@ -91,7 +91,8 @@ pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
     let protecting = plan.objects().filter(|policy| policy.mode() == Some(Mode::Protect));
     if let count @ 1.. = Table::listed(protecting, &Index::default()).questions().len() {
         let text = format!("protect mode denies {}", pluralize(count, "undecided connection"));
-        plan.warnings.push(Level::Warning.message(text));
+        let list = Command::from(Subcommand::Violations).in_all_namespaces();
+        plan.warnings.push(Level::Warning.message(text).with_hint(advice![list, " lists them"]));
     }
     plan.operations
         .sort_by_key(|change| change.object().is_some_and(default_deny::is_default_deny));

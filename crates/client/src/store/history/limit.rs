@@ -1,8 +1,9 @@
 //! Limits the number of revisions in the whole cluster.
 //!
 //! The API server counts them, so a command below the limit lists nothing. Above it, only metadata
-//! is listed, and the histories of older plugins that are about to be shortened. A user who may not delete revisions everywhere keeps each namespace that they change
-//! within its share of the limit.
+//! is listed, and the histories of older plugins that are about to be shortened. A user who may
+//! not delete revisions everywhere keeps each namespace that they change within its share of the
+//! limit.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
