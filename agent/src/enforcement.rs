@@ -174,6 +174,11 @@ impl Enforcement {
         self.agents.as_ref().map(AgentStates::outdated_nodes).unwrap_or_default()
     }
 
+    /// When the namespace that has this name now was created.
+    pub(crate) fn namespace_creation(&self, namespace: &str) -> Option<netenf_learn::Timestamp> {
+        self.index.read().unwrap_or_else(PoisonError::into_inner).namespace_creation(namespace)
+    }
+
     /// Whether Istio reports dry runs instead of enforcing them.
     pub(crate) fn dry_run_support(&self) -> DryRunSupport {
         self.index.read().unwrap_or_else(PoisonError::into_inner).dry_run_support()

@@ -21,7 +21,7 @@
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use netenf_api::Violation;
 use netenf_learn::proposal::{Proposal, SharedParts};
@@ -69,6 +69,8 @@ pub(crate) struct PendingChanges {
     budget: Budget,
     /// An earlier leader has counted the flows until then.
     resumed_at: Option<Timestamp>,
+    /// How much later than its time a flow may have happened. `None` unless a server repeats flows.
+    pub(crate) flow_precision: Option<Duration>,
     /// From this time on, this leader has counted every flow.
     counted_since: Option<Timestamp>,
 }
@@ -328,6 +330,13 @@ impl PendingChanges {
         Draft { learned, violations, repeats, is_due, until: self.flushed_until }
     }
 
+    /// The latest time of a flow that happened before `time`, and that the leader before has written.
+    /// Newer flows are not compared with the API server's times, since a node's clock may be slow.
+    pub(crate) fn repeated_before(&self, time: Timestamp) -> Option<Timestamp> {
+        let before = time.minus(self.flow_precision? + Duration::from_nanos(1));
+        Some(before.min(self.resumed_at?))
+    }
+
     /// Whether drafts of that key leave out what was learned, because its proposal is not built or
     /// its flush is not finished. The end of a flush then queues the key.
     pub(crate) fn awaits_flush(&mut self, key: &ObjectKey) -> bool {
@@ -441,6 +450,14 @@ impl PendingChanges {
         change.deleted_at = self.flushed_until;
         change.deleted_counts = Some(change.written_counts.clone());
         change.lacks_deleted_rules = true;
+    }
+
+    /// Discards the draft of a namespace that is being deleted, so that a new namespace with its
+    /// name does not inherit the rules.
+    pub(crate) fn discard(&mut self, key: &ObjectKey, draft: &Draft) {
+        let outcome = DraftOutcome::Skipped { keep_counts: false, is_absent: true };
+        self.finish_draft(key, draft, outcome);
+        self.restart(key);
     }
 
     /// Records that the agent wrote the object with that key, which has `version` since then.

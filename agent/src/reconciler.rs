@@ -119,7 +119,7 @@ impl Reconciler {
                 if draft.is_some() {
                     self.report_refused_draft(key, &error.cause);
                 }
-                self.outcome_of_error(key, &error, draft.is_some())
+                self.outcome_of_error(key, &error, draft.as_ref())
             }
         }
     }
@@ -153,11 +153,20 @@ impl Reconciler {
         self.publish_event(reconcile::Event::new(object, ConditionReason::Refused, &message));
     }
 
-    /// Decides when the key is reconciled again after a failed write, which was a draft if
-    /// `is_draft`.
-    fn outcome_of_error(&self, key: &ObjectKey, error: &WriteError, is_draft: bool) -> Outcome {
+    /// Decides when the key is reconciled again after a failed write, which may have been of a
+    /// `draft`.
+    fn outcome_of_error(
+        &self,
+        key: &ObjectKey,
+        error: &WriteError,
+        draft: Option<&Draft>,
+    ) -> Outcome {
         let cause = &error.cause;
         tracing::info!(%error, %cause, "a write failed");
+        if let (Cause::NamespaceTerminating, Some(draft)) = (cause, draft) {
+            self.cache.lock().pending.discard(key, draft);
+            return Outcome::Done;
+        }
         match cause {
             // The kind of the policy's native policy is not served. That may last, so a condition
             // reports it.
@@ -180,7 +189,7 @@ impl Reconciler {
             }
             Cause::Forbidden(_) | Cause::Invalid(_) | Cause::Failed(_) => {
                 // A condition reports the error. For a draft, an Event already reported it.
-                if !is_draft {
+                if draft.is_none() {
                     self.refusals().insert(key.clone(), cause.to_string());
                 }
                 Outcome::Failed

@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use crate::namespace::{Namespace, client, connect_once, pod};
-use crate::release::Release;
+use crate::release::{self, Release};
 use crate::{await_equal, summary, text, wait};
 
 #[test]
@@ -117,7 +117,7 @@ fn a_namespace_that_is_created_again_starts_without_rules() {
     let Some(_release) = Release::shared() else { return };
     let servers = Namespace::create("servers");
     servers.add_server("Deployment", "db", "node-1");
-    for port in [8080, 8081] {
+    for (port, served) in [(8080, "TCP/8080"), (8081, "TCP/8080 TCP/8081")] {
         let clients = Namespace::create("clients");
         clients.add("Deployment", "web", client("node-2", &format!("db.servers {port}")));
         await_equal(
@@ -127,9 +127,8 @@ fn a_namespace_that_is_created_again_starts_without_rules() {
                 &format!("deployment-web-egress (app=web): servers/app=db TCP/{port}"),
             ],
         );
+        let expected = [format!("deployment-db-ingress (app=db): clients/app=web {served}")];
+        await_equal(|| servers.proposals(), &expected);
+        release::await_progress_in_lease();
     }
-    await_equal(
-        || servers.proposals(),
-        &["deployment-db-ingress (app=db): clients/app=web TCP/8080 TCP/8081"],
-    );
 }

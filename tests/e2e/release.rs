@@ -7,6 +7,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{LazyLock, Mutex, PoisonError, RwLock};
 use std::time::Instant;
 
+use k8s_openapi::jiff::Timestamp;
+use netenf_api::metadata::LEARNED_UNTIL_ANNOTATION;
 use netenf_image::Compression;
 use netenf_testkit::binary::workspace_program;
 use netenf_testkit::cluster::{Cluster, Node, host, image, release};
@@ -82,6 +84,17 @@ pub(crate) fn await_settled() {
         })
     });
     await_equal(unavailable_nodes, &[""; 0]);
+}
+
+/// Waits until the Lease tells a next leader that all flows until now are written.
+pub(crate) fn await_progress_in_lease() {
+    let now = Timestamp::now();
+    wait("the Lease has the progress", || {
+        let lease = get("-n=netenf lease/netenf-controller");
+        let progress =
+            text(&lease["metadata"]["annotations"][LEARNED_UNTIL_ANNOTATION]).rsplit_once(' ');
+        progress.is_some_and(|(_, until)| until.parse().is_ok_and(|until: Timestamp| until > now))
+    });
 }
 
 /// The nodes that the `FlowSource` reports as unavailable.

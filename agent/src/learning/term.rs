@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 
 use netenf_analysis::monitor::Handshakes;
 use netenf_cluster::queue::Priority;
+use netenf_flows::live::goldmane::WINDOW;
 use netenf_flows::{Delivery, Receipt, Record};
 use netenf_learn::classify::SkipReason;
 use netenf_learn::{BuildCache, Learner, LostEvents, Observation, Snapshot, Timestamp, Verdict};
@@ -76,6 +77,10 @@ pub(super) struct Term {
 
 impl Term {
     pub(super) fn new(learning: &Arc<Learning>, resumed_at: Option<Timestamp>) -> Self {
+        let window = if learning.source.provider() == Provider::Calico { WINDOW } else { 0 };
+        learning.cache.lock().pending.flow_precision = (learning.source.history()
+            == History::Recent)
+            .then(|| Duration::from_secs(window.unsigned_abs()));
         let mut term = Self {
             learning: Arc::clone(learning),
             learner: Learner::new(learning.config.clone(), Arc::clone(&learning.index)),

@@ -30,6 +30,7 @@ mod backlog;
 mod counts;
 mod deleted_workload;
 mod dns_cache;
+mod earlier_namespace;
 mod late_objects;
 mod memory;
 
@@ -98,6 +99,14 @@ impl Agent {
         Self { learning: Arc::new(learning) }
     }
 
+    /// Replaces the recording with a live server.
+    fn reading_from(mut self, server: Server) -> Self {
+        let address = "127.0.0.1:7443".parse().unwrap();
+        Arc::get_mut(&mut self.learning).unwrap().source =
+            Arc::new(Client { server, address, server_name: None, certificates: None });
+        self
+    }
+
     /// Learns `flows` from where the agent before stopped. Flushes before each position in
     /// `flushes`, and at the end.
     fn learn(
@@ -141,12 +150,14 @@ impl Agent {
         let keys: BTreeSet<_> =
             cache.pending.take_keys_to_queue().into_iter().chain(cache.keys()).collect();
         for key in keys {
+            let creation = self.learning.index.read().unwrap().namespace_creation(&key.namespace);
             while let Some(Plan { steps, draft: Some(draft) }) = {
                 let proposal = cache.proposal(&key);
                 let policy = cache.policy(&key);
                 plan_learned(
                     &mut cache,
                     Stored { key: &key, proposal: proposal.as_ref(), policy: policy.as_ref() },
+                    creation,
                 )
             } {
                 let mut is_answered = true;
@@ -502,13 +513,7 @@ fn flows_that_did_not_reach_the_leader_before_make_rules_and_violations() {
     let window = window.map(|(from, to)| opened_connection(from, to, 1, 1000));
     let mut server = learn(&window[..1], &[], Flush::Final);
     server.lease_annotation = window[0].time.map(|until| format_annotation(SOURCE, until));
-    let mut agent = Agent::start(&server);
-    Arc::get_mut(&mut agent.learning).unwrap().source = Arc::new(Client {
-        server: Server::Goldmane,
-        address: "127.0.0.1:7443".parse().unwrap(),
-        server_name: None,
-        certificates: None,
-    });
+    let agent = Agent::start(&server).reading_from(Server::Goldmane);
     assert!(agent.learn(&mut server, &window, &[], Flush::Final).is_ok());
     assert_eq!(server.facts(), learn(&window, &[], Flush::Final).facts());
     assert_eq!(server.counts()["deployment-web-egress denies cache:1"], 1);

@@ -184,6 +184,23 @@ fn what_is_given_up_waits_for_a_retry_and_does_not_hold_back_the_written_time() 
     assert_eq!(fixture.write(), Some(1));
 }
 
+#[test]
+fn what_is_discarded_returns_only_with_a_new_connection() {
+    let mut fixture = Fixture::new();
+    fixture.connect_to("db");
+    fixture.flush(0);
+    let (draft, _) = fixture.draft().unwrap();
+    fixture.pending.discard(&web_egress(), &draft);
+    assert!(!fixture.pending.has_given_up());
+    assert_eq!(fixture.flushes(), (1, 1));
+    for (server, rules) in [("cache", 1), ("db", 2)] {
+        fixture.connect_to(server);
+        assert!(fixture.flush(0));
+        assert_eq!(fixture.draft().unwrap().0.learned.unwrap().1.evidence.len(), rules);
+        assert_eq!(fixture.write(), Some(1));
+    }
+}
+
 /// Pending changes in which the proposals of `count` workloads are outdated, one flush after the other.
 fn outdated(count: usize) -> PendingChanges {
     let mut pending = PendingChanges::default();

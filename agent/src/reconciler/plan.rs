@@ -15,7 +15,7 @@ use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicyKind};
-use netenf_proposals::waiting_counts::WaitingCounts;
+use netenf_proposals::waiting_counts::{WaitingCounts, key_of_learned};
 use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
 
 use super::Reconciler;
@@ -81,6 +81,7 @@ impl Reconciler {
         }
         let policy = self.policy(key);
         let cluster = self.cluster_state(policy.as_ref());
+        let namespace_creation = self.enforcement.namespace_creation(&key.namespace);
         let mut cache = self.cache.lock();
         if let Some(object) = cache.unreadable(key) {
             let steps = vec![reconcile::report_unreadable(unreadable_key(object), &object.message)];
@@ -99,14 +100,14 @@ impl Reconciler {
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
-        if !is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
+        if !is_refused && let Some(plan) = plan_learned(&mut cache, stored, namespace_creation) {
             return plan;
         }
         let steps = self.plan_requested(&mut cache, stored, &cluster);
         if !steps.is_empty() {
             return Plan { steps, draft: None };
         }
-        if is_refused && let Some(plan) = plan_learned(&mut cache, stored) {
+        if is_refused && let Some(plan) = plan_learned(&mut cache, stored, namespace_creation) {
             return plan;
         }
         let Some(policy) = policy.filter(reconcile::has_violations) else { return Plan::default() };
@@ -324,17 +325,23 @@ impl Reconciler {
 pub(crate) fn plan_learned(
     cache: &mut ObjectCache,
     Stored { key, proposal, policy }: Stored<'_>,
+    namespace_creation: Option<learn::Timestamp>,
 ) -> Option<Plan> {
-    let draft = cache.pending.draft(key);
+    let mut draft = cache.pending.draft(key);
     if draft.is_empty() {
         return None;
     }
-    let learned = draft.learned.as_ref();
-    if let Some((_, unwritten)) = learned {
+    if let Some((_, unwritten)) = &mut draft.learned {
         let stored = proposal.and_then(|proposal| proposal.status.as_ref());
         let pruned = stored.map(|status| WaitingCounts::keys_of_pruned(unwritten, &status.rules));
-        cache.pending.set_pruned_rules(key, pruned.unwrap_or_default());
+        let mut pruned = pruned.unwrap_or_default();
+        // Like pruned rules, those of an earlier namespace return with their next connection.
+        if let Some(end) = namespace_creation.and_then(|time| cache.pending.repeated_before(time)) {
+            pruned.extend(unwritten.remove_rules_until(end).iter().map(key_of_learned));
+        }
+        cache.pending.set_pruned_rules(key, pruned);
     }
+    let learned = draft.learned.as_ref();
     let (change, steps) = reconcile::reconcile_learned(&reconcile::LearnedInput {
         proposal,
         policy,

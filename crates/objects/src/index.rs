@@ -101,6 +101,8 @@ pub struct Index {
     namespaces: BTreeMap<Arc<str>, Labels>,
     /// Their annotations for proxies, if they have any.
     namespace_proxies: BTreeMap<Arc<str>, ProxyAnnotations>,
+    /// When they were created, if they state it.
+    namespace_creations: BTreeMap<Arc<str>, Timestamp>,
     /// Kinds and names of the objects of each namespace that has any.
     objects_by_namespace: BTreeMap<Arc<str>, BTreeSet<KindAndName>>,
     pods: HashMap<ObjectKey, Pod>,
@@ -366,6 +368,11 @@ impl Index {
     /// The policies that decide about connections and are not evaluated.
     pub fn unsupported_policies(&self) -> impl Iterator<Item = &UnsupportedPolicy> {
         self.unsupported_policies.values().chain(self.partly_evaluated_policies())
+    }
+
+    /// When the namespace that has this name now was created, rounded down to seconds.
+    pub fn namespace_creation(&self, namespace: &str) -> Option<Timestamp> {
+        self.namespace_creations.get(namespace).copied()
     }
 
     /// Labels of a namespace, always with the label of its own name.

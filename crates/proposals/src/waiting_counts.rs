@@ -77,7 +77,8 @@ impl WaitingCounts {
     }
 }
 
-fn key_of_learned(evidence: &Evidence) -> u32 {
+/// The key of a learned rule in [`WaitingCounts`].
+pub fn key_of_learned(evidence: &Evidence) -> u32 {
     let protocol = render::protocol(evidence.protocol);
     rule_key(&render::peer(&evidence.peer), Some(evidence.port), protocol)
 }

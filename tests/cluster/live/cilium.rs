@@ -223,6 +223,35 @@ fn learns_from_a_node_whose_clock_is_behind() {
 }
 
 #[test]
+fn a_new_namespace_gets_no_rule_that_the_earlier_one_refused_during_its_deletion() {
+    let (scenario, hubble, _agent) = start(&Options::default());
+    let (kubectl, namespace) = (scenario.kubectl(), format!("namespace/{}", scenario.namespace));
+    let hold = |finalizers: Value| {
+        let patch = json!({"metadata": {"finalizers": finalizers}});
+        kubectl.run(&format!("patch {namespace} --type=merge -p {patch}"));
+    };
+    hold(json!(["example.com/test"]));
+    kubectl.run(&format!("delete {namespace} --wait=false"));
+    kubectl.wait("it refuses new objects", |kubectl| {
+        kubectl.try_run("create configmap probe --dry-run=server").is_err()
+    });
+    hubble.node(0).send(&[scenario.flows.hubble(80)]).unwrap();
+    await_that("both proposals are refused", || {
+        let refused = scenario.proxy.recorded_requests().into_iter().filter(|record| {
+            record.request.is_about("workloadnetworkpolicyproposals") && record.status == Some(403)
+        });
+        refused.count() >= 2
+    });
+    hold(Value::Null);
+    kubectl.run(&format!("delete {namespace} --ignore-not-found --timeout=3m"));
+
+    scenario.create_namespace();
+    hubble.node(0).send(&[scenario.flows.hubble(81)]).unwrap();
+
+    scenario.await_counts(&[(81, 1)]);
+}
+
+#[test]
 fn drops_are_violations_towards_any_peer() {
     const POLICY: &str = "deployment-web-egress";
     let (scenario, hubble, _agent) = start(&Options::default());

@@ -4,11 +4,13 @@ use std::sync::{Mutex, mpsc};
 use std::time::Duration;
 
 use netenf_testkit::control_plane::proxy::{Action, Stage};
+use netenf_testkit::hubble::{Hubble, Options};
 use rstest::rstest;
 use serde_json::json;
 
 use super::api::{await_eq, await_that};
-use super::scenario::Scenario;
+use super::flow::{time, with};
+use super::scenario::{Scenario, provider};
 use super::source::Provider::{self, Calico, Cilium, Istio};
 use super::source::Source;
 
@@ -52,6 +54,25 @@ fn loses_no_count_when_the_agent_is_stopped(#[values(Cilium, Calico, Istio)] pro
     // The last flows are read again.
     await_counts_between(&scenario, [(503, 1005), (2, 3), (1, 1)]);
     assert!(!scenario.has_gap("Interrupted"), "nothing was lost");
+}
+
+#[test]
+fn a_new_leader_learns_nothing_from_an_earlier_namespace_with_the_same_name() {
+    let (scenario, hubble) = (Scenario::create(), Hubble::start(&Options::default()).unwrap());
+    let arguments = provider("cilium", hubble.address());
+    let agent = scenario.start("one", &arguments);
+    scenario.await_reason(&agent, "Streaming");
+    let earlier = json!({"time": time(-3600)});
+    hubble.node(0).send(&[with(scenario.flows.hubble(80), &earlier)]).unwrap();
+    scenario.await_counts(&[(80, 1)]);
+    agent.stop();
+    // They end with their namespace.
+    scenario.kubectl().run("delete wnpp,connectiontables --all");
+
+    hubble.node(0).send(&[scenario.flows.hubble(81)]).unwrap();
+    let _agent = scenario.start("two", &arguments);
+
+    scenario.await_counts(&[(81, 1)]);
 }
 
 /// Waits until the ports 80, 81 and 82 have from the first to the second number of connections.

@@ -42,21 +42,22 @@ impl Scenario {
         static NEXT: AtomicUsize = AtomicUsize::new(0);
         let number = NEXT.fetch_add(1, Ordering::Relaxed);
         let (namespace, agent_namespace) = (format!("shop-{number}"), format!("agent-{number}"));
-        API.ensure_namespace(&namespace);
         API.ensure_namespace(&agent_namespace);
         grant(&agent_namespace, RULES);
         let account = PLANE.service_account(&agent_namespace, "netenf-agent").unwrap();
         let proxy = Proxy::start_for_namespace(&PLANE, &namespace).unwrap();
         let (account, flows) = (proxy.client(&account).unwrap(), Flows::new(&namespace));
         let scenario = Self { namespace, agent_namespace, flows, account, proxy };
-        for name in ["web", "db"] {
-            scenario.create_workload(
-                &format!("Deployment/{name}"),
-                &pod(name),
-                &json!({"app": name}),
-            );
-        }
+        scenario.create_namespace();
         scenario
+    }
+
+    /// Creates the namespace with `web` and `db`.
+    pub(super) fn create_namespace(&self) {
+        API.ensure_namespace(&self.namespace);
+        for name in ["web", "db"] {
+            self.create_workload(&format!("Deployment/{name}"), &pod(name), &json!({"app": name}));
+        }
     }
 
     pub(super) fn create_workload(&self, workload: &str, pod: &str, labels: &Value) {

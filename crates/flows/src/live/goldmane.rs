@@ -29,8 +29,8 @@ use super::target::Target;
 use crate::goldmane::Decoder;
 use crate::{Delivery, Record};
 
-/// The length of a window, in seconds.
-const WINDOW: i64 = 15;
+/// The length of a window, in seconds. A flow has the time of its window's start.
+pub const WINDOW: i64 = 15;
 
 /// How many seconds of the past are read. Goldmane keeps an hour, and streams nothing of the past
 /// if it is asked for more.

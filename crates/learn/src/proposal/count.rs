@@ -141,6 +141,23 @@ impl Proposal {
         self.remove_rules_without_evidence();
     }
 
+    /// Removes the rules that were last used by `end`, and returns them. Rules that the cluster needs
+    /// only lose their connections.
+    pub fn remove_rules_until(&mut self, end: Timestamp) -> Vec<Evidence> {
+        let is_removed = |evidence: &mut Evidence| {
+            let is_old = evidence.last.is_some_and(|last| last <= end);
+            if is_old {
+                evidence.count = 0;
+            }
+            is_old && evidence.provenance != Provenance::Infrastructure
+        };
+        let removed: Vec<_> = self.evidence.extract_if(.., is_removed).collect();
+        if !removed.is_empty() {
+            self.remove_rules_without_evidence();
+        }
+        removed
+    }
+
     /// Moves the start of learning and of each rule to `start`, if they are earlier.
     pub fn start_at(&mut self, start: Option<Timestamp>) {
         self.learned_since = self.learned_since.max(start);

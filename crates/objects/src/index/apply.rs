@@ -78,6 +78,10 @@ impl Index {
                 } else {
                     self.namespace_proxies.insert(Arc::clone(&name), proxy);
                 }
+                match &namespace.metadata.creation_timestamp {
+                    Some(time) => self.namespace_creations.insert(name.clone(), timestamp(time)),
+                    None => self.namespace_creations.remove(&name),
+                };
                 self.namespaces.insert(name, labels(namespace.metadata.labels.as_ref()));
             }
             Object::NetworkPolicy(policy) => self.apply_network_policy(policy),
@@ -170,6 +174,7 @@ impl Index {
             Kind::Namespace => {
                 self.namespaces.remove(&key.1);
                 self.namespace_proxies.remove(&key.1);
+                self.namespace_creations.remove(&key.1);
             }
             Kind::NetworkPolicy => self.remove_network_policy(key),
             Kind::PolicyDocument(kind) => self.remove_policy(kind.object(&key.0, &key.1)),
