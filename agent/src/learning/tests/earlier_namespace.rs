@@ -59,7 +59,9 @@ fn its_rule_returns_with_the_next_connection(#[values(&[], &[2], &[2, 3])] other
     let mut term = Term::new(&agent.learning, resumed_at);
     term.add_record(Record::Flow(call(1, 1000)));
     let mut connect = |server: &mut ApiServer, flow: Option<Observation>| {
-        flow.into_iter().for_each(|flow| term.add_record(Record::Flow(flow)));
+        if let Some(flow) = flow {
+            term.add_record(Record::Flow(flow));
+        }
         assert!(agent.flush(&mut term, server, periodic()).is_ok());
         server.counts().contains_key(OLD_RULE)
     };
