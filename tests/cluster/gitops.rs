@@ -60,6 +60,9 @@ fn a_suspension_survives_a_sync() {
     assert!(shop.get(NATIVE).is_some());
     run(plane, "promote --all -n shop --protect --default-deny", &[]);
     assert!(shop.get("networkpolicy/new-workloads-egress").is_some());
+
+    let text = run(plane, "demote --suspend --all -n shop", &["new-workloads-egress"]);
+    assert_eq!(text.matches("suspended at").count(), 1, "{text}");
 }
 
 #[test]

@@ -110,7 +110,11 @@ fn demote(global: &GlobalArgs, args: &Args, to: Option<Target>) -> Result<Exit, 
         args.namespaces.retain(&mut found, index)?;
         if args.suspend {
             let plan = netenf_workflow::suspend(&session, &found, index)?;
-            return session.execute_and_await(global, namespace, plan);
+            let exit = match namespace {
+                Some(name) => session.execute_for_namespace(name, plan)?,
+                None => session.execute(global, plan)?,
+            };
+            return Ok(session.await_agent_quietly(global, exit)?.0);
         }
     }
     // One step back for each policy would turn those that monitor into proposals.
