@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, NAME, Namespace, POLICY};
+use crate::new_plane;
 use crate::objects::policy;
 
 /// The exit code and the standard output of the plugin.
@@ -98,6 +99,21 @@ fn a_kubeconfig_is_enough_and_missing_rights_are_named() {
         );
         assert!(output.contains("service-port") && !output.contains("secret-plans"), "{output}");
     }
+}
+
+#[test]
+fn an_installation_that_has_learned_nothing_is_not_installed_again() {
+    let plane = new_plane(Options::default());
+    let shop = Kubectl::in_new_namespace(plane.admin(), "shop");
+    let owner = json!({"apiVersion": "apps/v1", "kind": "StatefulSet", "name": "db", "uid": "1", "controller": true});
+    shop.apply(&json!({
+        "apiVersion": "v1", "kind": "Pod", "metadata": {"name": "db-0", "labels": {"app": "db"}, "ownerReferences": [owner]},
+        "spec": {"nodeName": "node-1", "containers": [{"name": "db", "image": "db"}]},
+    }));
+
+    let report = json_of(plane.admin(), "audit -n shop");
+
+    assert_eq!(report["namespaces"][0]["next"]["command"], "kubectl netenf status", "{report:#}");
 }
 
 #[test]

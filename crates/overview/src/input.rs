@@ -52,6 +52,8 @@ pub struct Input<'a> {
     pub unchecked: &'a [netenf_analysis::unchecked::UncheckedConnection],
     /// What the objects declare about pods that they do not show.
     pub unseen: &'a netenf_analysis::unchecked::Unseen,
+    /// Whether the objects are those of a cluster on which netenf is installed.
+    pub is_installed: bool,
     /// The flags that name the store in a suggested command.
     pub store_flags: Vec<String>,
     /// The flags that name the recordings in a suggested command.

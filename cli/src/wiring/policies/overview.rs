@@ -295,6 +295,7 @@ impl Inventory {
             denials: &self.denials,
             unenforced: self.unenforced.as_deref(),
             declared: &self.declared.connections,
+            is_installed: self.global.cluster.is_some() && self.sources.session.is_some(),
             store_flags: match self.global.folder() {
                 Some(folder) => vec!["--dir".to_owned(), folder.display().to_string()],
                 None => self.global.store_flags(),

@@ -68,11 +68,14 @@ impl<'a> Running<'a> {
                 (WITHOUT_PROPOSAL, "cannot be closed by Istio", install(&["--provider", "node"]))
             }
             (None, Some(_)) => (1, "has no policy", promote(&[])),
-            (None, None) => (
-                WITHOUT_PROPOSAL,
-                "has no policy, and nothing was learned",
-                install(&["--image", "IMAGE"]),
-            ),
+            (None, None) => {
+                let next = if self.input.is_installed {
+                    command(Subcommand::Status, &[], &[&self.input.store_flags])
+                } else {
+                    install(&["--image", "IMAGE"])
+                };
+                (WITHOUT_PROPOSAL, "has no policy, and nothing was learned", next)
+            }
         };
         let reason = format!("{} {state}", direction.name());
         Some(NextStep { workload: member.short_name(), reason, command, rank })

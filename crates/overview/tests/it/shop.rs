@@ -94,6 +94,7 @@ pub(crate) fn with_input<T>(
         edges: &[],
         timeline: &Timeline::AgentUntil(0),
         has_all_edges: true,
+        is_installed: false,
         usage: None,
         denials: &[],
         declared,
