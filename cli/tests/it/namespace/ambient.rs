@@ -20,10 +20,9 @@ fn monitored(flows: &str, state: &str, namespace: &str) -> (Environment, String)
 #[test]
 fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     let (environment, messages) = monitored("pool-ztunnel.log", "pool-state.json", "lab");
-    assert!(
-        messages.contains("closes them to everyone: lab/statefulset/records 5432/TCP\n"),
-        "{messages}"
-    );
+    let closed = "closes them to everyone: lab/statefulset/records 5432/TCP\n\
+                  hint: if one has a client, run kubectl netenf allow --from CLIENT --to SERVER:PORT";
+    assert!(messages.contains(closed), "{messages}");
     let protect = format!("promote namespace/lab {PROTECT}");
     let run = environment.run(&protect);
     let restart = "rollout restart deployment/client deployment/worker statefulset/records -n lab";

@@ -12,8 +12,10 @@ use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::index::ServedPort;
 use netenf_policy::{Endpoint, Peer, Policy, Protocol, Transport};
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 
+use crate::allow::allow_between;
 use crate::message::{Level, UserMessage};
 use crate::own_policy::warn_of_shared_labels;
 use crate::store_view::StoreView;
@@ -45,23 +47,27 @@ pub(super) fn warnings(
     for question in undecided {
         closed.remove(&format!("{} {}", question.server(), question.ports()));
     }
+    let warning = |text: &str, names: BTreeSet<String>| {
+        (!names.is_empty())
+            .then(|| Level::Warning.message(format!("{text}: {}", list_some(names, MAX_NAMED))))
+    };
+    let allow = allow_between("CLIENT", "SERVER", "PORT");
     let findings = [
-        (
+        warning(
             "these Service ports have no rule for a client, so protect mode closes them to everyone",
             closed,
-        ),
-        (
+        )
+        .map(|message| message.with_hint(advice!["if one has a client, run ", allow])),
+        warning(
             "a rule for a service account admits all of its workloads",
             shared_accounts(index, policies),
         ),
-        (
+        warning(
             "the mesh's tunnel lets each allowed client reach every port of these",
             names(&|server| server.admits_tunnel(index)),
         ),
     ];
-    let found = findings.into_iter().filter(|(_, names)| !names.is_empty());
-    let lines = found.map(|(text, names)| format!("{text}: {}", list_some(names, MAX_NAMED)));
-    lines.map(|line| Level::Warning.message(line)).collect()
+    findings.into_iter().flatten().collect()
 }
 
 /// Warns of the `new` policies whose labels are also those of other workloads.
