@@ -328,7 +328,7 @@ impl Args {
         if !self.recording.is_given() {
             let mut entries = violation_list::stored_violations(objects);
             entries.extend(self.cut_violations(global, session, objects));
-            let denials = drops::stored(global, session)?;
+            let denials = session.denied_by_others()?;
             return Ok(Found { entries, denials, ..Found::default() });
         }
         let index = self.recording.index()?;

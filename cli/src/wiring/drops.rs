@@ -11,11 +11,10 @@ use netenf_learn::Timestamp;
 use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::LearningResult;
 use netenf_objects::Index;
-use netenf_workflow::{ConnectionGroup, Level, StoreView as _, find_denied_connection};
+use netenf_workflow::{ConnectionGroup, find_denied_connection};
 
 use super::direct_flows::lacks_agent;
 use super::live_flows;
-use super::session::Session;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::{format_time, pluralize, report};
@@ -28,21 +27,6 @@ pub(crate) fn find(
     index: &Index,
 ) -> Vec<Violation> {
     denials_by_others(ours, learned, index).0
-}
-
-/// The drops that `learn` has stored in the folder of `session`, or those that the agent of its
-/// cluster lists. `global` must have the store. Notes what is missing.
-pub(crate) fn stored(
-    global: &GlobalArgs,
-    session: &Session,
-) -> Result<Vec<Violation>, CommandError> {
-    if global.cluster.is_none() {
-        return session.denied_by_others();
-    }
-    let mut notes = Vec::new();
-    let drops = of_agent(global, &mut notes);
-    global.reporter.send(notes.into_iter().map(|note| Level::Note.message(note)));
-    Ok(drops)
 }
 
 /// The drops that the agent lists. It needs the right to forward a port; `notes` says what is missing.

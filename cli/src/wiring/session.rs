@@ -48,6 +48,8 @@ pub(crate) struct Session {
     has_all_namespaces: bool,
     /// The selected namespace, whose table is read.
     namespace: Option<String>,
+    /// The flags that lead to the agent; `None` in a folder.
+    agent_flags: Option<GlobalArgs>,
     needs_all_tables: bool,
     tables: OnceCell<Result<Tables, ClientError>>,
     /// What the agent has not stored, if it was asked.
@@ -182,11 +184,14 @@ impl Session {
     }
 
     fn list(store: OpenStore, scope: Scope<'_>, global: &GlobalArgs) -> Result<Self, StoreError> {
-        let (reporter, namespace) =
-            (&global.reporter, global.selected_namespace().map(str::to_owned));
         let listing = store.as_store().list(scope)?;
-        reporter.send(listing.diagnostics.iter().map(problem_message));
-        Ok(Self { namespace, reporter: reporter.clone(), ..Self::new(Some(store), listing, scope) })
+        global.reporter.send(listing.diagnostics.iter().map(problem_message));
+        Ok(Self {
+            namespace: global.selected_namespace().map(str::to_owned),
+            agent_flags: global.cluster.is_some().then(|| global.clone()),
+            reporter: global.reporter.clone(),
+            ..Self::new(Some(store), listing, scope)
+        })
     }
 
     fn new(store: Option<OpenStore>, listing: Listing, scope: Scope<'_>) -> Self {

@@ -20,7 +20,7 @@ use crate::plan::{ObjectResult, Plan};
 use crate::selection::{ConnectionRef, Selection};
 use crate::store_view::StoreView;
 use crate::table::{Entry, Listing, Row, Table};
-use crate::unlisted;
+use crate::{identifier, unlisted};
 
 mod learned;
 mod violation;
@@ -182,9 +182,11 @@ impl<S: StoreView> Deciding<'_, S> {
         if is_denied {
             return Ok(());
         }
-        let (client, server) = rows[0].names();
-        let message = format!("no proposal or policy blocks {client} -> {server}");
-        Err(RequestError::new(message, advice!["remove its rules in ", Subcommand::Review]))
+        Err(identifier::explain_missing(self.store, id).unwrap_or_else(|| {
+            let (client, server) = rows[0].names();
+            let message = format!("no proposal or policy blocks {client} -> {server}");
+            RequestError::new(message, advice!["remove its rules in ", Subcommand::Review])
+        }))
     }
 
     fn decide(&mut self, id: &str, entry: &Entry) -> Result<(), RequestError> {

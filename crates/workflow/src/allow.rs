@@ -79,9 +79,18 @@ pub fn allow<S: StoreView>(
         } else {
             only_row(selection.find(connection)?.1)?
         };
-        if opened.insert(row.key()) {
-            allowing.open_both_ends(row)?;
+        if !opened.insert(row.key()) {
+            continue;
         }
+        // None of our policies denies it, so the user needs to know what does.
+        if let ConnectionRef::Id(id) = connection
+            && row.entries.is_empty()
+            && let Some(cause) = identifier::explain_missing(store, id)
+        {
+            let warning = Level::Warning.message(cause.message).with_hint(cause.hint);
+            allowing.plan.warnings.push(warning);
+        }
+        allowing.open_both_ends(row)?;
     }
     for (id, direction, mut row) in half_open {
         row.entries.retain(|entry| {

@@ -53,7 +53,13 @@ pub(crate) fn explain_missing(store: &impl StoreView, id: &str) -> Option<Reques
         Ok(connection) => connection?,
         Err(ambiguous) => return Some(ambiguous),
     };
-    let policy = deciding_policy(connection.members[0]);
+    let Some(drop) = connection.members.iter().find(|drop| !drop.is_unexplained()) else {
+        return Some(RequestError::new(
+            format!("no known policy denies {id}"),
+            "check that its Service has endpoints, and that the node's firewall lets it pass",
+        ));
+    };
+    let policy = deciding_policy(drop);
     Some(RequestError::new(
         format!("{id} is denied by {policy}, which is not ours"),
         advice![allow_into(&connection.id), " changes its file; or ask its owner"],

@@ -46,7 +46,7 @@ pub trait StoreView {
     /// The recorded connections, with all labels of their workloads.
     fn edges(&self) -> Result<&[ObservedEdge], Self::Error>;
 
-    /// The connections that policies of others denied. Only a folder keeps them.
+    /// The connections that policies of others denied: those of the folder, or those that the agent lists.
     fn denied_by_others(&self) -> Result<Vec<Violation>, Self::Error>;
 
     /// The cluster's objects; `None` if a folder does not know where they are.

@@ -18,7 +18,7 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, print};
-use crate::wiring::{StateArgs, read_index};
+use crate::wiring::{StateArgs, drops, read_index};
 
 const UNREADABLE_OBJECTS: &str = "these objects cannot be read, so rules for tunnels and Services may be missing; save them again";
 
@@ -268,6 +268,10 @@ impl StoreView for Session {
     }
 
     fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {
-        Ok(self.state()?.denied_by_others)
+        let Some(flags) = &self.agent_flags else { return Ok(self.state()?.denied_by_others) };
+        let mut notes = Vec::new();
+        let denials = drops::of_agent(flags, &mut notes);
+        self.reporter.send(notes.into_iter().map(|note| Level::Note.message(note)));
+        Ok(denials)
     }
 }

@@ -38,11 +38,20 @@ fn only_a_policy_gets_the_advice_to_change_it(
     #[case] end: &str,
 ) {
     let environment = with(&format!("{policy}{OTHER_OBJECTS}"), &stopped(server));
-    let [(_, row)] = &rows(&environment, INPUT)[..] else { panic!("not one row") };
+    let [(id, row)] = &rows(&environment, INPUT)[..] else { panic!("not one row") };
     assert!(row.ends_with(end), "{row}");
     assert!(environment.run_ok(&format!("flows -n shop {INPUT}")).contains("shop/web("));
     let run = environment.run(&format!("violations {INPUT}"));
-    assert_eq!(run.stderr.contains("--into"), end.ends_with("closed"), "{run}");
+    let has_policy = end.ends_with("closed");
+    assert_eq!(run.stderr.contains("--into"), has_policy, "{run}");
+
+    environment.run(&format!("learn {INPUT} --dir policies"));
+    let cause = if has_policy { "which is not ours" } else { "no known policy denies" };
+    for verb in ["allow", "ack --reason known"] {
+        let run = environment.run(&format!("{verb} {id} --dir policies"));
+        assert!(run.stderr.contains(cause), "{run}");
+        assert_eq!(run.stderr.contains("--into"), has_policy, "{run}");
+    }
 }
 
 #[rstest]
