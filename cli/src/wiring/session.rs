@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::recorded_traffic::Tables;
-use netenf_api::Backend;
+use netenf_api::{Backend, Violation};
 use netenf_client::{ClientError, ClusterStore};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_proposals::advice;
@@ -54,6 +54,8 @@ pub(crate) struct Session {
     tables: OnceCell<Result<Tables, ClientError>>,
     /// What the agent has not stored, if it was asked.
     counts: netenf_proto::netenf::v1::ListCountsResponse,
+    /// The drops that the agent lists.
+    drops: OnceCell<Vec<Violation>>,
     edges: OnceCell<Vec<ObservedEdge>>,
     enforcement: OnceCell<netenf_objects::Index>,
     remembered: OnceCell<netenf_objects::Index>,

@@ -270,7 +270,7 @@ impl StoreView for Session {
     fn denied_by_others(&self) -> Result<Vec<Violation>, CommandError> {
         let Some(flags) = &self.agent_flags else { return Ok(self.state()?.denied_by_others) };
         let mut notes = Vec::new();
-        let denials = drops::of_agent(flags, &mut notes);
+        let denials = self.drops.get_or_init(|| drops::of_agent(flags, &mut notes)).clone();
         self.reporter.send(notes.into_iter().map(|note| Level::Note.message(note)));
         Ok(denials)
     }
