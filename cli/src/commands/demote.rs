@@ -104,17 +104,17 @@ fn demote(global: &GlobalArgs, args: &Args, to: Option<Target>) -> Result<Exit, 
     let session = Session::open_for_change(global, "demote", args.dry_run.mode)?;
     let mut found =
         args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
+    let execute = |plan| match namespace {
+        Some(name) => session.execute_for_namespace(name, plan),
+        None => session.execute(global, plan),
+    };
     let needs_objects = args.suspend || args.namespaces.is_given() || args.state.has_files();
     let index = needs_objects.then(|| session.index(&args.state, global)).transpose()?;
     if let Some(index) = &index {
         args.namespaces.retain(&mut found, index)?;
         if args.suspend {
             let plan = netenf_workflow::suspend(&session, &found, index)?;
-            let exit = match namespace {
-                Some(name) => session.execute_for_namespace(name, plan)?,
-                None => session.execute(global, plan)?,
-            };
-            return Ok(session.await_agent_quietly(global, exit)?.0);
+            return Ok(session.await_agent_quietly(global, execute(plan)?)?.0);
         }
     }
     // One step back for each policy would turn those that monitor into proposals.
@@ -134,10 +134,7 @@ fn demote(global: &GlobalArgs, args: &Args, to: Option<Target>) -> Result<Exit, 
         let action = format!("turn policies back into {}", pluralize(proposals, "proposal"));
         session.confirm(&mut plan, &action)?;
     }
-    let exit = match namespace {
-        Some(name) => session.execute_for_namespace(name, plan)?,
-        None => session.execute(global, plan)?,
-    };
+    let exit = execute(plan)?;
     // After the write, since reading the objects takes time and may be forbidden.
     let demoted = found.iter().map(|stored| &stored.object);
     if demoted.clone().any(|policy| policy.mode_in_force() == Some(Mode::Protect)) {
