@@ -41,11 +41,11 @@ struct Failure {
     conflict: Option<Conflict>,
 }
 
-/// What another write has changed before the one that failed.
+/// The cause of another write that came before the one that failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Conflict {
-    Object,
-    Status,
+    Traffic,
+    Other,
 }
 
 // === impl CommandError ===
@@ -102,9 +102,9 @@ impl CommandError {
         self.0.conflict.is_some()
     }
 
-    /// Whether that other write changed only a status.
-    pub(crate) fn is_status_conflict(&self) -> bool {
-        self.0.conflict == Some(Conflict::Status)
+    /// Whether that other write is one that new traffic causes.
+    pub(crate) fn is_traffic_conflict(&self) -> bool {
+        self.0.conflict == Some(Conflict::Traffic)
     }
 
     /// The message, its causes and its hints in one line, with commands for `place`.
@@ -193,7 +193,8 @@ impl From<StoreError> for CommandError {
     fn from(error: StoreError) -> Self {
         let mut failure = Self::failed(error.to_string()).with_hint(error.next_step());
         failure.0.causes = causes(&error);
-        let conflict = if error.is_status_conflict() { Conflict::Status } else { Conflict::Object };
+        let conflict =
+            if error.is_traffic_conflict() { Conflict::Traffic } else { Conflict::Other };
         failure.0.conflict = error.is_conflict().then_some(conflict);
         failure
     }

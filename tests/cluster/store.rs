@@ -3,6 +3,7 @@
 mod benchmark;
 mod counts;
 mod failure;
+mod learning_proposal;
 mod namespace;
 mod parity;
 mod revisions;

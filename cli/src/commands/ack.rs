@@ -76,6 +76,10 @@ enum Format {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
+    args.objects.with_retries(global, || acknowledge(global, args))
+}
+
+fn acknowledge(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let store = global.with_store()?;
     let connections: Vec<_> = args.ids.iter().cloned().map(ConnectionRef::Id).collect();
     // An ID needs no namespace, so that of the context only limits --all.

@@ -105,6 +105,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 
 /// Changes netenf's own policies. `None` if `--into` finds nothing to do in them.
 fn allow(global: &GlobalArgs, args: &Args) -> Result<Option<Exit>, CommandError> {
+    args.objects.with_retries(global, || plan_and_write(global, args))
+}
+
+fn plan_and_write(global: &GlobalArgs, args: &Args) -> Result<Option<Exit>, CommandError> {
     // An ID needs no namespace, so that of the context does not limit the search.
     let store = &args.with_store(global)?;
     let session = Session::open_for_change(store, "allow", args.dry_run.mode)?.with_all_tables();

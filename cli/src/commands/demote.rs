@@ -63,7 +63,7 @@ enum Target {
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     // A second step back would go further than the first.
     let Some(target) = args.to else { return demote(global, args, None) };
-    let demote_to = |target| retry::on_status_change(|| demote(global, args, Some(target)));
+    let demote_to = |target| retry::on_new_traffic(global, || demote(global, args, Some(target)));
     if target == Target::Proposal && needs_monitor_mode_first(global, args)? {
         let exit = demote_to(Target::Monitor)?;
         if exit != Exit::Done {

@@ -4,6 +4,7 @@ use netenf_workflow::{ignore, unignore};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
+use crate::wiring::retry;
 use crate::wiring::selection::Selection;
 use crate::wiring::session::Session;
 
@@ -36,8 +37,10 @@ pub(crate) struct Args {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &global.with_store()?;
-    let session = Session::open_for_change(global, "ignore", args.dry_run.mode)?;
-    let found = args.selection.find_proposals(&session, global, args.all)?;
-    let plan = if args.undo { unignore(&session, &found) } else { ignore(&session, &found) };
-    session.execute(global, plan)
+    retry::on_new_traffic(global, || {
+        let session = Session::open_for_change(global, "ignore", args.dry_run.mode)?;
+        let found = args.selection.find_proposals(&session, global, args.all)?;
+        let plan = if args.undo { unignore(&session, &found) } else { ignore(&session, &found) };
+        session.execute(global, plan)
+    })
 }

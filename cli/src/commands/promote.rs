@@ -146,7 +146,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if accepts_any_connection || args.output.is_some() {
         return promote(global, args);
     }
-    retry::on_status_change(|| promote(global, args))
+    retry::on_new_traffic(global, || promote(global, args))
 }
 
 fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {

@@ -9,9 +9,9 @@ use netenf_proposals::text::{Command, Subcommand};
 use netenf_workflow::{Connection, ConnectionRef, Opening};
 use serde::Serialize;
 
-use super::StateArgs;
 use super::cluster_state::report_escaped;
 use super::session::Session;
+use super::{StateArgs, retry};
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::{self, escaped_line, print};
@@ -64,6 +64,20 @@ pub(crate) struct ConnectionJson<'a> {
 }
 
 impl ObjectFiles {
+    /// Runs `command`, and again after new traffic, unless an input is a pipe that it has used up.
+    pub(crate) fn with_retries<T>(
+        &self,
+        global: &GlobalArgs,
+        command: impl Fn() -> Result<T, CommandError>,
+    ) -> Result<T, CommandError> {
+        let mut paths = self.cluster_state.iter().chain(&self.filename);
+        if paths.all(|path| path.is_file() || path.is_dir()) {
+            retry::on_new_traffic(global, command)
+        } else {
+            command()
+        }
+    }
+
     /// The traffic in which `connections` are found; `None` if all are IDs that a status lists.
     pub(crate) fn traffic_for(
         &self,

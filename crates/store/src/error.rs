@@ -92,6 +92,12 @@ pub enum StoreError {
         /// The object.
         key: ResourceKey,
     },
+    /// The proposal to change has other rules than when it was read, as after the agent learns one.
+    #[error("the rules of the {key} changed since it was read")]
+    ProposalChanged {
+        /// The proposal.
+        key: ResourceKey,
+    },
     /// The object to create exists.
     #[error("the {key} already exists in {location}")]
     Exists {
@@ -192,16 +198,17 @@ impl StoreError {
             Self::Partial { cause, .. } => cause.is_conflict(),
             Self::Changed { .. }
             | Self::StatusChanged { .. }
+            | Self::ProposalChanged { .. }
             | Self::Cluster { code: Some(409), .. } => true,
             _ => false,
         }
     }
 
-    /// Whether that other write changed only a status.
-    pub fn is_status_conflict(&self) -> bool {
+    /// Whether that other write is one that new traffic causes, and changed no policy's rules.
+    pub fn is_traffic_conflict(&self) -> bool {
         match self {
-            Self::Partial { cause, .. } => cause.is_status_conflict(),
-            other => matches!(other, Self::StatusChanged { .. }),
+            Self::Partial { cause, .. } => cause.is_traffic_conflict(),
+            other => matches!(other, Self::StatusChanged { .. } | Self::ProposalChanged { .. }),
         }
     }
 
@@ -220,7 +227,7 @@ impl StoreError {
             }
             Self::Cluster { next_step, .. } => return next_step.clone(),
             Self::Partial { cause, .. } => return cause.next_step(),
-            Self::Changed { .. } | Self::StatusChanged { .. } => {
+            Self::Changed { .. } | Self::StatusChanged { .. } | Self::ProposalChanged { .. } => {
                 "check the change, then run the command again"
             }
             Self::Exists { .. } => "see it with `get`; delete or demote it first",

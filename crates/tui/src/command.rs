@@ -7,7 +7,7 @@ use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::{
-    DemotionTarget, DenyAll, Resource, ResourceKey, ResourceKind, Stored,
+    DemotionTarget, DenyAll, Resource, ResourceKey, ResourceKind, Stored, rules_with_evidence,
 };
 use netenf_proposals::text::pluralize;
 use netenf_workflow::{
@@ -155,6 +155,39 @@ impl Command {
     pub fn has_uncovered_connection(&self) -> bool {
         let mut listed = self.objects.iter().flat_map(uncovered::connections);
         listed.any(|connection| self.connections.contains(&connection.id))
+    }
+
+    /// The first of its objects that `find` returns with other rules or another mode. A decision
+    /// about connections does not depend on the rules that a proposal has learned since.
+    pub fn outdated_object<'a>(
+        &self,
+        find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
+    ) -> Option<ResourceKey> {
+        let is_current = |shown: &Resource| {
+            let may_learn = self.decides_connections() && shown.as_proposal().is_some();
+            find(&shown.key()).is_some_and(|found| may_learn || found.has_same_spec(shown))
+        };
+        self.objects.iter().find(|shown| !is_current(shown)).map(Resource::key)
+    }
+
+    /// Whether its dry run has shown what writing `after` over `stored` does to the rules and the mode.
+    pub fn has_shown(&self, stored: Option<&Resource>, after: &Resource) -> bool {
+        let shown = self.results.iter().find(|shown| shown.key() == after.key());
+        if shown.is_some_and(|shown| shown.has_same_spec(after)) {
+            return true;
+        }
+        let Some(stored) = stored.filter(|_| self.decides_connections()) else { return false };
+        let Some(shown) = shown.filter(|_| after.as_proposal().is_some()) else {
+            return stored.has_same_spec(after);
+        };
+        // The agent goes on learning, so only the rules that the decision changes are compared.
+        let [old, new, shown] = [stored, after, shown].map(rules_with_evidence);
+        new.iter().all(|rule| rule.is_in(&old) || rule.is_in(&shown))
+            && old.iter().all(|rule| rule.is_in(&new) || !rule.is_in(&shown))
+    }
+
+    fn decides_connections(&self) -> bool {
+        matches!(self.verb, Verb::Allow | Verb::Acknowledge | Verb::Block)
     }
 
     /// The rules that its dry run added to the objects that `find` returns, or removed from them.

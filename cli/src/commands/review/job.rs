@@ -59,14 +59,13 @@ fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) 
     let global = &store::in_namespace(global, command.namespace());
     if command.is_for_namespace() {
         return with_messages(global, |global, outcome| {
-            retry::on_status_change(|| {
-                *outcome = Outcome::default();
-                namespace_job::run(global, command, dry_run, outcome)
-            })
+            namespace_job::run(global, command, dry_run, outcome)
         });
     }
     execute(global, dry_run, |session, global| {
-        require_same(&command.objects, |key| Some(&session.find(key)?.object))?;
+        if let Some(key) = command.outdated_object(|key| Some(&session.find(key)?.object)) {
+            return Err(changed(&key).into());
+        }
         let NamespacePlan { plan, .. } = command.plan(session, || {
             session.expected_traffic(&crate::wiring::StateArgs::default(), global)
         })?;
@@ -79,24 +78,23 @@ fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) 
         if plan.objects().any(starts_protecting) {
             global.reporter.send(DenialReports::read(global).warnings());
         }
-        // The rules differ from those of the dry run if, for example, a peer has other labels by now.
-        if !plan.has_errors() || !plan.operations.is_empty() {
-            require_same(&command.results, |key| {
-                plan.objects().find(|object| object.key() == *key)
-            })?;
+        if dry_run.is_none() {
+            require_shown(session, command, &plan)?;
         }
         Ok(plan)
     })
 }
 
-/// Fails if the rules or the mode of an object are not those that the user saw.
-pub(super) fn require_same<'a>(
-    shown: &[Resource],
-    find: impl Fn(&ResourceKey) -> Option<&'a Resource>,
+/// Fails if the plan makes a change that the preview did not have. The rules differ from those of
+/// the dry run if, for example, a peer has other labels by now.
+pub(super) fn require_shown(
+    session: &Session,
+    command: &Command,
+    plan: &Plan,
 ) -> Result<(), StoreError> {
-    let differs =
-        |shown: &&Resource| find(&shown.key()).is_none_or(|found| !found.has_same_spec(shown));
-    shown.iter().find(differs).map_or(Ok(()), |object| Err(changed(&object.key())))
+    let stored = |after: &Resource| Some(&session.find(&after.key())?.object);
+    let unseen = plan.objects().find(|after| !command.has_shown(stored(after), after));
+    unseen.map_or(Ok(()), |after| Err(changed(&after.key())))
 }
 
 fn changed(key: &ResourceKey) -> StoreError {
@@ -107,7 +105,7 @@ fn changed(key: &ResourceKey) -> StoreError {
 fn execute(
     global: &GlobalArgs,
     dry_run: Option<DryRun>,
-    make_plan: impl FnOnce(&Session, &GlobalArgs) -> Result<Plan, CommandError>,
+    make_plan: impl Fn(&Session, &GlobalArgs) -> Result<Plan, CommandError>,
 ) -> Outcome {
     with_messages(global, |global, outcome| {
         let session = Session::open_for_change(global, "review", dry_run)?;
@@ -132,16 +130,21 @@ fn execute(
     })
 }
 
-/// The outcome of `work`, which begins with the messages that it has reported.
+/// The outcome of the last attempt of `work`, which begins with the messages that it has reported.
 fn with_messages(
     global: &GlobalArgs,
-    work: impl FnOnce(&GlobalArgs, &mut Outcome) -> Result<Exit, CommandError>,
+    work: impl Fn(&GlobalArgs, &mut Outcome) -> Result<Exit, CommandError>,
 ) -> Outcome {
     let (sender, messages) = mpsc::channel();
     let global = &GlobalArgs { reporter: Reporter(Some(sender)), ..global.clone() };
     connection_log::send_warnings_to(&global.reporter);
     let mut outcome = Outcome::default();
-    match work(global, &mut outcome) {
+    let result = retry::on_new_traffic(global, || {
+        messages.try_iter().for_each(drop);
+        outcome = Outcome::default();
+        work(global, &mut outcome)
+    });
+    match result {
         Ok(Exit::Done) => outcome.status = Status::Done,
         Ok(Exit::Negative | Exit::Usage | Exit::Failed) => {}
         Err(error) => global.reporter.send([UserMessage::from(&error)]),

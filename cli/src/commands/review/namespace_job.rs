@@ -4,7 +4,7 @@ use netenf_analysis::query::qualified_name;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
 use netenf_tui::{Command, Line, Outcome, Status, Tone};
-use netenf_workflow::{Level, NamespacePlan, NamespaceStep, Plan, StoreView as _, UserMessage};
+use netenf_workflow::{Level, NamespacePlan, NamespaceStep, StoreView as _, UserMessage};
 
 use super::job;
 use crate::args::{DryRun, GlobalArgs};
@@ -55,7 +55,7 @@ pub(super) fn run(
         planned.results.clone_from(&outcome.objects);
         outcome.lines.extend(planned.changed_rules(|key| Some(&session.find(key)?.object)));
     } else if !matches!(step, Some((_, NamespaceStep::Suspend))) {
-        require_shown(command, &plan)?;
+        job::require_shown(&session, command, &plan)?;
     }
     let exit = match step {
         Some((namespace, _)) => {
@@ -143,10 +143,4 @@ fn add_warnings(
             session.report_resumed(plan, traffic);
         }
     }
-}
-
-/// Fails if the plan writes an object, or a rule, that the preview did not have.
-fn require_shown(command: &Command, plan: &Plan) -> Result<(), CommandError> {
-    let planned: Vec<_> = plan.objects().cloned().collect();
-    Ok(job::require_same(&planned, |key| command.results.iter().find(|shown| shown.key() == *key))?)
 }

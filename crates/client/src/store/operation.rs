@@ -65,15 +65,22 @@ pub(super) fn check_applicable(
     let starts_to_deny = protects(after) && !protects(before);
     let only_suspends = before.suspension().is_none() && after.suspension().is_some();
     let copies_violations = before.as_policy().is_some() && after.as_proposal().is_some();
-    let is_same_object = current.metadata().uid == before.metadata().uid
-        && (current.has_same_spec(before) || only_suspends);
-    if !is_same_object {
-        return Err(changed(&before.key()));
+    let key = before.key();
+    if current.metadata().uid != before.metadata().uid {
+        return Err(changed(&key));
+    }
+    if !current.has_same_spec(before) && !only_suspends {
+        let stays_proposal = before.as_proposal().is_some() && after.as_proposal().is_some();
+        return Err(if stays_proposal {
+            StoreError::ProposalChanged { key }
+        } else {
+            changed(&key)
+        });
     }
     if (copies_violations && unresolved(current) != unresolved(before))
         || (starts_to_deny && !unresolved(current).is_subset(&unresolved(before)))
     {
-        return Err(StoreError::StatusChanged { key: before.key() });
+        return Err(StoreError::StatusChanged { key });
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 use netenf_api::UncoveredPeer;
 use netenf_proposals::lifecycle::Resource;
+use netenf_proposals::{fixture, render};
 use netenf_workflow::ConnectionKey;
 use rstest::rstest;
 
@@ -33,4 +34,43 @@ fn a_scan_is_one_row_that_cannot_be_allowed() {
     let mut review = Driver::new();
     review.change(scanned).shows("deployment/api egress learning 1 ");
     review.press("enter /example enter u").shows("1000 ports").shows("Deny (d)").hides("Allow (a)");
+}
+
+/// A proposal whose rules allow these ports of `db`, such as `80 443`.
+fn with_ports(ports: &str) -> Resource {
+    let rules: Vec<_> = ports.split_whitespace().map(|port| format!("db:{port}")).collect();
+    let mut object = proposal("api");
+    object.spec.kubernetes =
+        render::proposal(&fixture::learned(&rules.join(" ")), None).spec.kubernetes;
+    object.into()
+}
+
+#[rstest]
+#[case::same("1 2", "1", "1 2", true)]
+#[case::learned_another("1 2", "1 3", "1 2 3", true)]
+#[case::learned_the_same("1 2", "1 2", "1 2", true)]
+#[case::adds_another("1 2", "1", "1 3", false)]
+#[case::removes_the_shown("1", "1 2 3", "1 3", true)]
+#[case::removes_another("1 3", "1 2 3", "1", false)]
+fn a_decision_changes_only_the_rules_of_its_preview(
+    #[case] shown: &str,
+    #[case] stored: &str,
+    #[case] after: &str,
+    #[case] is_shown: bool,
+) {
+    let [shown, stored, after] = [shown, stored, after].map(with_ports);
+    let mut command = Driver::new().press("enter /example enter u a").last_dry_run().unwrap();
+    command.results = vec![shown];
+    assert_eq!(command.outdated_object(|_| Some(&stored)), None);
+    assert_eq!(command.has_shown(Some(&stored), &after), is_shown);
+}
+
+#[test]
+fn a_promotion_takes_no_rule_that_was_learned_after_its_preview() {
+    let [shown, stored] = ["1", "1 2"].map(with_ports);
+    let mut command = Driver::new().change(shown.clone()).press("p m").last_dry_run().unwrap();
+    assert_eq!(command.outdated_object(|_| Some(&shown)), None);
+    assert_eq!(command.outdated_object(|_| Some(&stored)), Some(shown.key()));
+    command.results = vec![shown];
+    assert!(!command.has_shown(Some(&stored), &stored));
 }
