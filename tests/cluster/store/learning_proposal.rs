@@ -7,7 +7,7 @@ use netenf_testkit::control_plane::proxy::{Action, Proxy};
 use netenf_testkit::tmux::Tmux;
 use serde_json::{Value, json};
 
-use super::user::User;
+use super::user::{User, create_owner};
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, Namespace, POLICY};
 
@@ -38,11 +38,7 @@ fn a_rule_that_the_agent_learns_meanwhile_does_not_fail_a_decision() {
     agent.stop();
 
     let kubectl = Kubectl::new(plane.admin(), "shop");
-    kubectl.run("create serviceaccount owner");
-    kubectl.run(
-        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
-    );
-    let owner = Arc::new(plane.service_account("shop", "owner").unwrap());
+    let owner = Arc::new(create_owner(&plane));
     let proxy = Proxy::start(&plane).unwrap();
     let client = proxy.client(&owner).unwrap();
     let learn_during_write = |versions: Versions, is_dry_run: bool| {

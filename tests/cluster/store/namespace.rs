@@ -7,7 +7,7 @@ use netenf_testkit::control_plane::Client;
 use netenf_testkit::control_plane::proxy::{Action, Proxy, Stage};
 use serde_json::{Value, json};
 
-use super::user::User;
+use super::user::{User, create_owner};
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, Namespace, POLICY};
 use crate::objects::{istio_policy, violation};
@@ -210,11 +210,7 @@ fn an_interrupted_promotion_cuts_nothing_and_the_same_command_finishes_it() {
     let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let user = monitor(&shop, plane.admin());
     let proxy = Proxy::start(&plane).unwrap();
-    shop.kubectl.run("create serviceaccount owner");
-    shop.kubectl.run(
-        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
-    );
-    let client = proxy.client(&plane.service_account("shop", "owner").unwrap()).unwrap();
+    let client = proxy.client(&create_owner(&plane)).unwrap();
     for name in ["deployment-db-ingress", "deployment-web-ingress", "new-workloads-ingress"] {
         proxy.decide(move |request, stage| {
             let is_real = request.is_write() && !request.path.contains("dryRun");
@@ -236,12 +232,7 @@ fn a_promotion_checks_again_after_a_late_violation_and_finishes() {
     let user = monitor(&shop, plane.admin());
     agent.stop();
     let proxy = Proxy::start(&plane).unwrap();
-    let kubectl = Kubectl::new(plane.admin(), "shop");
-    kubectl.run("create serviceaccount owner");
-    kubectl.run(
-        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
-    );
-    let owner = plane.service_account("shop", "owner").unwrap();
+    let owner = create_owner(&plane);
     let client = proxy.client(&owner).unwrap();
     // A rule allows this connection by now, so the agent would list it only for a moment.
     let mut late = violation(5432);

@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
-use netenf_testkit::control_plane::Client;
+use netenf_testkit::control_plane::{Client, ControlPlane};
+
+use crate::kubectl::Kubectl;
 
 /// Protects the egress of `web` after a short time of learning, in a cluster without DNS.
 pub(super) const PROTECT: &str =
@@ -12,6 +14,18 @@ pub(super) const PROTECT: &str =
 pub(super) struct User<'a> {
     pub(super) client: &'a Client,
     pub(super) namespace: &'a str,
+}
+
+/// Creates an account in `shop` that may do everything. Unlike the admin, it works behind a proxy.
+pub(super) fn create_owner(plane: &ControlPlane) -> Client {
+    let kubectl = Kubectl::new(plane.admin(), "shop");
+    kubectl.run("create serviceaccount owner");
+    kubectl.run(
+        "create clusterrolebinding owner --serviceaccount=shop:owner --clusterrole=cluster-admin",
+    );
+    let owner = plane.service_account("shop", "owner").unwrap();
+    Kubectl::new(&owner, "shop").wait("the role applies", |own| own.try_run("get wnp").is_ok());
+    owner
 }
 
 impl User<'_> {
