@@ -78,7 +78,8 @@ fn a_rule_that_the_agent_learns_meanwhile_does_not_fail_a_decision() {
     tmux.run("netenf review -n shop --timeout=0s");
     tmux.await_text("[ namespaces ]");
     learn_during_write(in_preview, true);
-    tmux.press_until("3 /port:84 Enter", "1 of 1");
+    tmux.press_until("3", "84/TCP");
+    tmux.press_until("/port:84 Enter", "1 of 1");
     tmux.press_until("A unwanted Enter", "Confirm");
     tmux.press_until("y", "Acknowledge: done");
 
