@@ -8,7 +8,7 @@ use std::sync::Arc;
 use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
-use rustls::server::WebPkiClientVerifier;
+use rustls::server::{NoServerSessionStorage, WebPkiClientVerifier};
 use rustls::{ClientConfig, ConfigBuilder, RootCertStore, ServerConfig, WantsVerifier};
 
 /// The most bytes of a file; one with all public authorities has a quarter of it.
@@ -138,12 +138,16 @@ impl Certificates {
                     .map_err(|error| self.unusable(&error))?
             }
         };
-        ServerConfig::builder_with_provider(provider)
+        let mut config = ServerConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
             .and_then(|builder| {
                 builder.with_client_cert_verifier(verifier).with_single_cert(chain, key)
             })
-            .map_err(|error| self.unusable(&error))
+            .map_err(|error| self.unusable(&error))?;
+
+        // A resumed session skips the check of the client's certificate, which may have expired.
+        config.session_storage = Arc::new(NoServerSessionStorage {});
+        Ok(config)
     }
 
     fn client_builder(&self) -> Result<ConfigBuilder<ClientConfig, WantsVerifier>, TlsError> {

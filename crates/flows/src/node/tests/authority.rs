@@ -22,8 +22,17 @@ impl Authority {
 
     /// Writes the files of a server that accepts clients of this authority.
     pub(super) fn write_server(&self, folder: &Path) {
+        self.write(folder, ExtendedKeyUsagePurpose::ServerAuth);
+    }
+
+    /// Writes the files of a client that accepts servers of this authority.
+    pub(super) fn write_client(&self, folder: &Path) {
+        self.write(folder, ExtendedKeyUsagePurpose::ClientAuth);
+    }
+
+    fn write(&self, folder: &Path, purpose: ExtendedKeyUsagePurpose) {
         let params = CertificateParams::new(["localhost".to_owned()]).unwrap();
-        let (certificate, key) = self.sign(params, ExtendedKeyUsagePurpose::ServerAuth);
+        let (certificate, key) = self.sign(params, purpose);
         fs::write(folder.join("ca.crt"), self.0.pem()).unwrap();
         fs::write(folder.join("tls.key"), key).unwrap();
         fs::write(folder.join("tls.crt"), certificate).unwrap();

@@ -1,9 +1,13 @@
 //! Tests of client certificates and their rotation.
 
 use std::path::Path;
+use std::sync::Arc;
 
 use netenf_tls::{CertificateStore, ClientAuth, TlsError};
+use rustls::HandshakeKind;
 use tempfile::TempDir;
+use tokio::io::AsyncReadExt as _;
+use tokio_rustls::TlsConnector;
 use tonic::transport::Identity;
 
 use super::authority::Authority;
@@ -117,6 +121,26 @@ async fn uses_new_certificates_from_a_channel() {
     sender.send(Ok(new_certificates)).unwrap();
     server.report(&new, Some(new.client(None))).await.unwrap();
     assert!(server.report(&old, Some(old.client(None))).await.is_err());
+}
+
+/// Only a full handshake checks the client's certificate, which may have expired since the last one.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_client_that_reconnects_cannot_resume_its_session() {
+    let authority = Authority::new();
+    let server = TlsServer::start(&authority).await;
+    let folder = tempfile::tempdir().unwrap();
+    authority.write_client(folder.path());
+    let certificates = CertificateStore::Folder(folder.path().into()).read().unwrap();
+    let config = certificates.client_config(certificates.roots().unwrap()).unwrap();
+    let client = TlsConnector::from(Arc::new(config));
+
+    for _ in 0..2 {
+        let socket = tokio::net::TcpStream::connect(server.inner.address).await.unwrap();
+        let mut stream = client.connect("localhost".try_into().unwrap(), socket).await.unwrap();
+        // Session tickets would arrive before the server's first frame.
+        timeout(TIMEOUT, stream.read_u8()).await.unwrap().unwrap();
+        assert_eq!(stream.get_ref().1.handshake_kind(), Some(HandshakeKind::Full));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
