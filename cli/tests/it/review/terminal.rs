@@ -47,6 +47,27 @@ fn every_exit_restores_the_terminal_and_keeps_the_decisions() {
 
 #[test]
 #[ignore = "needs tmux; `make test-all` runs it"]
+fn blocking_all_connections_keeps_dns() {
+    let environment = Environment::with_proposals();
+    environment.run_ok("promote namespace/shop --dir policies");
+    let Some(tmux) = terminal(&environment, 150, 45) else { return };
+    tmux.run(&format!("NETENF_TEST_NOW={NOW} netenf review namespace/shop --dir policies"));
+    tmux.await_text("53/UDP");
+    tmux.press_until("* b", "Confirm");
+    tmux.press_until("y", "Block: done");
+
+    let check = |server: &str| {
+        let words = format!(
+            "check --from deploy/web --to {server} -n shop --assume-protect --dir policies"
+        );
+        environment.run(&words).code
+    };
+    assert_eq!(check("deploy/api:8080"), 1);
+    assert_eq!(check("kube-system/deploy/coredns:53/UDP"), 0);
+}
+
+#[test]
+#[ignore = "needs tmux; `make test-all` runs it"]
 fn works_with_the_shell_the_pager_and_the_clipboard() {
     let environment = Environment::with_proposals();
     let Some(tmux) = terminal(&environment, 80, 24) else { return };

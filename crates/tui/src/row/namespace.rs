@@ -56,7 +56,7 @@ pub(crate) fn connection_row(
     namespace: &str,
     position: usize,
 ) -> Row {
-    let ConnectionStatus { id, client, server, ports, state, evidence, is_guess, opening } =
+    let ConnectionStatus { id, client, server, ports, state, evidence, is_guess, opening, .. } =
         connection;
     // A narrow screen cuts the evidence.
     let shown_state = if *is_guess && state.is_undecided() { "guessed" } else { state.name() };

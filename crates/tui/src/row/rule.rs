@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use netenf_api::{Provenance, RuleEvidence, Suggestion};
+use netenf_proposals::connection::End;
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{
     MatchedEvidence, Resource, RuleKey, RuleWithEvidence, rules_with_evidence,
@@ -106,8 +107,9 @@ fn rule_row(entry: &RuleEvidence, state: &'static str, tone: Tone) -> Row {
         Cell::text(entry.provenance.as_str()),
     ];
     let mut row = row(Item::Rule(RuleKey::of(entry)), state, tone, rule_peer(entry), cells);
-    row.is_essential =
-        entry.provenance == Provenance::Infrastructure || entry.port == Some(DNS_PORT);
+    row.is_essential = entry.provenance == Provenance::Infrastructure
+        || entry.port == Some(DNS_PORT)
+        || End::server(&entry.peer) == End::ApiServer;
     row.fields.ports.extend(port_range(entry.port, entry.end_port));
     let example = entry.example.iter().map(|it| format!("{} -> {}", it.source, it.destination));
     row.details.extend(entry.first_seen.iter().map(|time| detail("FIRST", time.0)));

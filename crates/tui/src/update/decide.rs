@@ -14,8 +14,8 @@ use crate::row::{Row, rule, uncovered};
 
 const NO_RULE: &str = "select a learned rule; rules written by hand are changed in the spec";
 
-const ESSENTIAL_RULES_STAY: &str =
-    "DNS and other infrastructure stay allowed; block them one by one";
+pub(super) const ESSENTIAL_LEFT_OUT: &str =
+    "DNS and other infrastructure are left out; block them one by one";
 
 /// Allows the refused rules of the selection. Without any, offers the ways to allow its connections
 /// or suggestions.
@@ -48,7 +48,7 @@ pub(super) fn block(model: &mut Model) {
     let decisions: Vec<Decision> = rules.cloned().map(Decision::Refuse).collect();
 
     if has_kept {
-        model.notify(Tone::Plain, ESSENTIAL_RULES_STAY);
+        model.notify(Tone::Plain, ESSENTIAL_LEFT_OUT);
     }
     if !decisions.is_empty() {
         add_to_open(model, decisions);

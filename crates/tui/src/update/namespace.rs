@@ -6,6 +6,7 @@ use netenf_proposals::protection::Scope as NamespaceScope;
 use netenf_proposals::text::pluralize;
 use netenf_workflow::{ConnectionState, ConnectionStatus, NamespaceState, NamespaceStep, Opening};
 
+use super::decide::ESSENTIAL_LEFT_OUT;
 use super::{change, navigate};
 use crate::action::Action;
 use crate::command::{Command, Scope, Verb};
@@ -174,8 +175,20 @@ pub(super) fn evidence(model: &Model, command: &Command) -> Vec<Line> {
 
 /// Rules are only removed for a connection that was shown as allowed.
 fn blocking(model: &mut Model) -> Option<Command> {
-    let (mut command, connections) =
+    let (mut command, mut connections) =
         for_selection(model, Verb::Acknowledge, ConnectionState::KeptBlocked)?;
+
+    // Marking all rows must not cut the pods off from DNS.
+    let has_essential = connections.iter().any(|connection| connection.is_essential);
+    if has_essential && model.namespaces.connections.has_marks() {
+        connections.retain(|connection| !connection.is_essential);
+        command.connections = connections.iter().map(|connection| connection.id.clone()).collect();
+        model.notify(Tone::Plain, ESSENTIAL_LEFT_OUT);
+        if connections.is_empty() {
+            return None;
+        }
+    }
+
     if connections.iter().any(|connection| connection.state == ConnectionState::Allowed) {
         command.verb = Verb::Block;
     }

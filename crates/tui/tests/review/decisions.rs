@@ -138,7 +138,7 @@ fn a_refusal_that_was_written_without_an_answer_can_be_taken_back() {
 fn marked_rules_for_dns_are_never_refused() {
     let mut review = Driver::new();
     review.press("enter ++ /!old enter * b").shows("refused shop/statefulset/db");
-    review.shows("allowed kube-system/dns").shows("DNS and other infrastructure stay allowed");
+    review.shows("allowed kube-system/dns").shows("DNS and other infrastructure are left out");
     review.press("* a").hides("refused shop/statefulset/db").shows("allowed kube-system/dns");
     let mut review = Driver::new();
     review.press("enter ++ /port:53 enter * b").hides("pending");

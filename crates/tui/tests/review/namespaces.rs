@@ -47,6 +47,7 @@ pub(crate) fn connection(port: u16, state: ConnectionState) -> ConnectionStatus 
         state,
         evidence: "seen 3 times".to_owned(),
         is_guess: false,
+        is_essential: false,
         opening: Opening::Narrowest,
     }
 }
@@ -129,6 +130,29 @@ fn a_guess_is_marked_and_only_allowed_alone(#[case] keys: &str, #[case] command:
     let mut review = listed();
     review.press("enter").connections(all).shows("guessed");
     assert_eq!(review.press(keys).planned(0).press("y").started(), [command]);
+}
+
+#[rstest]
+#[case::all_marked("* b", "ack c81 c82 --reason=unwanted -n shop")]
+#[case::in_a_range("v G b", "ack c81 c82 --reason=unwanted -n shop")]
+#[case::with_a_reason("* A old enter", "ack c81 c82 --reason=old -n shop")]
+#[case::alone("G b", "ack --remove-rules c84 --reason=unwanted -n shop")]
+fn an_essential_connection_is_only_blocked_alone(#[case] keys: &str, #[case] command: &str) {
+    let mut all = connections();
+    all[3].is_essential = true;
+    let mut review = listed();
+    review.press("enter").connections(all);
+    assert_eq!(review.press(keys).planned(0).press("y").started(), [command]);
+}
+
+#[test]
+fn marking_only_essential_connections_blocks_nothing() {
+    let mut all = connections();
+    all[0].is_essential = true;
+    let mut review = listed();
+    review.press("enter").connections(all);
+    review.press("space b").shows("DNS and other infrastructure are left out");
+    assert_eq!(review.last_dry_run(), None);
 }
 
 #[test]

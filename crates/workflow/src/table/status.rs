@@ -1,9 +1,10 @@
 //! The rows of one namespace with their decisions, including those that no policy denies.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::{Provenance, RuleEvidence};
+use netenf_learn::cluster_dns;
 use netenf_learn::wording::{list_some, pluralize, setting_name};
 use netenf_proposals::connection::{ConnectionKey, End, Opening};
 use netenf_proposals::lifecycle::Resource;
@@ -29,6 +30,8 @@ pub struct ConnectionStatus {
     pub evidence: String,
     /// Whether only a guess suggests it.
     pub is_guess: bool,
+    /// Whether pods need it to run: DNS, the API server or other infrastructure.
+    pub is_essential: bool,
     /// The narrowest way to allow it.
     pub opening: Opening,
 }
@@ -84,6 +87,7 @@ impl ConnectionStatus {
             state,
             evidence: connection.evidence(),
             is_guess: connection.is_guess(),
+            is_essential: connection.keys().iter().any(is_essential),
             opening: connection.opening(),
         }
     }
@@ -108,6 +112,7 @@ impl ConnectionStatus {
             state: ConnectionState::Allowed,
             evidence,
             is_guess: false,
+            is_essential: is_essential(key),
             opening: Opening::Narrowest,
         }
     }
@@ -145,9 +150,13 @@ impl Table {
                 *count = count.saturating_add(edge.count);
             }
         }
-        // Each pod has the rules for the infrastructure, so only their use is listed.
-        let rules = objects.flat_map(rows_of_rules);
-        for (row, rule) in rules.filter(|(_, rule)| rule.provenance != Provenance::Infrastructure) {
+        let mut infrastructure = BTreeSet::new();
+        for (row, rule) in objects.flat_map(rows_of_rules) {
+            // Each pod has the rules for the infrastructure, so only their use is listed.
+            if rule.provenance == Provenance::Infrastructure {
+                infrastructure.insert(row.key());
+                continue;
+            }
             let (count, known) = allowed.entry(row.key()).or_default();
             *count = rule.count.unsigned_abs().max(*count);
             *known = Some(rule);
@@ -188,12 +197,18 @@ impl Table {
                 all.push(status);
             }
         }
-        let allowed = allowed.iter();
-        all.extend(
-            allowed.map(|(key, (count, rule))| ConnectionStatus::allowed(key, *count, *rule)),
-        );
+        for (key, (count, rule)) in allowed {
+            let mut status = ConnectionStatus::allowed(&key, count, rule);
+            status.is_essential |= infrastructure.contains(&key);
+            all.push(status);
+        }
         all
     }
+}
+
+/// Whether the connection is a DNS lookup, or has the API server at one end.
+fn is_essential(key: &ConnectionKey) -> bool {
+    key.port == Some(cluster_dns::PORT) || [&key.client, &key.server].contains(&&End::ApiServer)
 }
 
 /// Removes the calls with a hidden network for which the rule of a person has a row.
@@ -232,5 +247,32 @@ fn describe_count(count: u64) -> String {
     match usize::try_from(count).unwrap_or(usize::MAX) {
         0 => "not seen yet".to_owned(),
         count => format!("seen {}", pluralize(count, "time")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use netenf_api::Protocol;
+    use rstest::rstest;
+
+    use super::*;
+
+    fn pods() -> End {
+        End::Other("pods".to_owned())
+    }
+
+    #[rstest]
+    #[case::dns(pods(), pods(), 53, true)]
+    #[case::api_server(pods(), End::ApiServer, 6443, true)]
+    #[case::webhook(End::ApiServer, pods(), 9443, true)]
+    #[case::application(pods(), pods(), 6443, false)]
+    fn dns_and_the_api_server_are_essential(
+        #[case] client: End,
+        #[case] server: End,
+        #[case] port: u16,
+        #[case] expected: bool,
+    ) {
+        let key = ConnectionKey { client, server, port: Some(port), protocol: Protocol::Tcp };
+        assert_eq!(ConnectionStatus::allowed(&key, 1, None).is_essential, expected);
     }
 }
