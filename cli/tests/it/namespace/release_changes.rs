@@ -362,7 +362,6 @@ fn elsewhere(mut object: Value) -> Value {
 
 #[rstest]
 #[case::deployed(vec![mysql()], mysql())]
-#[case::owner_of_a_deployed_object(vec![owned_by_mysql()], mysql())]
 #[case::other_namespace(vec![], elsewhere(mysql()))]
 #[case::monitor(vec![], object("monitoring.coreos.com/v1", "PrometheusRule", "web", &json!({})))]
 #[case::certificate(vec![], object("cert-manager.io/v1", "Certificate", "web", &json!({})))]
@@ -370,6 +369,20 @@ fn elsewhere(mut object: Value) -> Value {
 #[case::queue(vec![], object("rabbitmq.com/v1beta1", "Queue", "orders", &json!({})))]
 fn a_resource_that_adds_no_pods_needs_nothing(#[case] deployed: Vec<Value>, #[case] added: Value) {
     let run = check(&protected(&deployed), &[added]);
+    assert!(run.stderr.contains(NOTHING_NEW), "{run}");
+}
+
+#[test]
+fn an_unknown_resource_is_named_until_its_deployed_version_is_read() {
+    let environment = protected(&[owned_by_mysql()]);
+    let run = check(&environment, &[mysql()]);
+    assert_eq!(run.code, 0, "{run}");
+    let warning = "not checked: shop/innodbcluster/mysql: the deployed version was not read";
+    assert!(run.stderr.contains(warning), "{run}");
+    assert!(!run.stderr.contains(NOTHING_NEW), "{run}");
+
+    add_objects(&environment, &[mysql()]);
+    let run = check(&environment, &[mysql()]);
     assert!(run.stderr.contains(NOTHING_NEW), "{run}");
 }
 

@@ -134,7 +134,7 @@ impl Declarations {
         })
     }
 
-    /// The new and the changed objects whose pods or whose rules nothing describes.
+    /// The objects that are new or may have changed, and whose pods or rules nothing describes.
     fn unknown_changes(&self, changes: &BTreeMap<ObjectKey, Change>) -> Vec<NotJudged> {
         let mut found = Vec::new();
         let inventory = Inventory::new(&self.documents.objects, &[], &Options::default());
@@ -145,7 +145,13 @@ impl Declarations {
             match changes.get(&key(object)) {
                 Some(Change::New) => found.push(NotJudged { new_kind: Some(kind), ..unknown }),
                 Some(Change::Changed) => found.push(unknown),
-                Some(Change::NotCompared | Change::Unchanged) | None => {}
+                Some(Change::NotCompared) => {
+                    let reason = format!(
+                        "the deployed version was not read; get permission to list {kind}, or add it to the saved cluster state"
+                    );
+                    found.push(NotJudged { reason, ..unknown });
+                }
+                Some(Change::Unchanged) | None => {}
             }
         }
 
