@@ -45,7 +45,7 @@ fn an_encrypted_file_fails_the_audit_and_no_patch() {
 #[rstest]
 #[case::duplicate_key(
     "a.yaml {apiVersion: v1, kind: Pod, kind: Pod}",
-    "duplicate mapping key: kind\n"
+    "kind is given twice: put --- between two objects\n"
 )]
 #[case::path("a;b/kustomization.yaml namespace: a", "-k 'repo/a;b'")]
 fn messages_are_for_users(#[case] file: &str, #[case] text: &str) {

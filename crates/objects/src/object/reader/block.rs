@@ -211,7 +211,7 @@ impl<'a> BlockReader<'a> {
     }
 
     /// Forgets the keys of a mapping, which begin at the index `first`. `None` if a key stands
-    /// twice, which the YAML library refuses.
+    /// twice, which is left to the YAML library.
     fn end_mapping(&mut self, first: usize) -> Option<()> {
         let keys = &mut self.keys[first..];
         keys.sort_unstable_by_key(|key| (key.len(), *key));

@@ -1,7 +1,7 @@
 //! The options with which all YAML of users is parsed.
 
 use serde_json::Value;
-use serde_saphyr::{Budget, Error, Options};
+use serde_saphyr::{Budget, DuplicateKeyPolicy, Error, MergeKeyPolicy, Options};
 
 use super::value::WholeValue;
 
@@ -10,13 +10,13 @@ const MIN_REPEATED: usize = 1000;
 
 /// Parses one document as kubectl does. The error may quote the text.
 pub fn from_yaml(text: &str) -> Result<Value, Box<Error>> {
-    let WholeValue(value) = serde_saphyr::from_str_with_options(text, yaml_options(text))?;
+    let WholeValue(value) = serde_saphyr::from_str_with_options(text, value_options(text))?;
     Ok(value)
 }
 
 /// Parses each document of a text, like [`from_yaml`].
 pub fn documents_from_yaml(text: &str) -> Result<Vec<Value>, Box<Error>> {
-    let documents = serde_saphyr::from_multiple_with_options(text, yaml_options(text))?;
+    let documents = serde_saphyr::from_multiple_with_options(text, value_options(text))?;
     Ok(documents.into_iter().map(|WholeValue(value)| value).collect())
 }
 
@@ -39,4 +39,12 @@ pub fn yaml_options(text: &str) -> Options {
             max_total_replayed_events: text.len() + MIN_REPEATED,
         },
     }
+}
+
+/// The options for a [`WholeValue`], which resolves repeated keys and merge keys as kubectl does.
+fn value_options(text: &str) -> Options {
+    let mut options = yaml_options(text);
+    options.duplicate_keys = DuplicateKeyPolicy::PassThrough;
+    options.merge_keys = MergeKeyPolicy::AsOrdinary;
+    options
 }

@@ -153,6 +153,38 @@ fn an_integer_of_any_size_is_a_number(#[case] number: &str, #[case] expected: Va
     }
 }
 
+/// The expected values are those that kubectl sends to the API server.
+#[rstest]
+#[case::same_value("app: web\napp: web", "{app: web}")]
+#[case::other_value("app: web\ntier: front\napp: db", "{app: db, tier: front}")]
+#[case::flow_style("{app: web, app: db}", "{app: db}")]
+#[case::merge_first("<<: *web\napp: db", "{app: db, tier: front}")]
+#[case::merge_last("app: db\n<<: *web", "{app: web, tier: front}")]
+#[case::two_merges("<<: *web\n<<: *db", "{app: db, tier: front}")]
+#[case::list_of_merges("<<: [*db, *web]", "{app: db, tier: front}")]
+#[case::nested_merge("<<: {<<: *web, tier: back}", "{app: web, tier: back}")]
+fn repeated_and_merged_keys_are_read_as_by_kubectl(#[case] labels: &str, #[case] expected: &str) {
+    let expected: Value = serde_saphyr::from_str(expected).unwrap();
+    let anchors = "x: [&web {app: web, tier: front}, &db {app: db}]\n";
+    let labels = labels.replace('\n', "\n    ");
+    let text = format!("kind: Pod\n{anchors}metadata:\n  labels:\n    {labels}\n");
+
+    for detail in [Detail::All, Detail::Used, Detail::Declared] {
+        let pod = value::parse(text.as_bytes(), Syntax::Yaml, detail, None).unwrap();
+        assert_eq!(pod["metadata"]["labels"], expected, "{detail:?}");
+    }
+    assert_eq!(documents_from_yaml(&text).unwrap()[0]["metadata"]["labels"], expected);
+}
+
+#[rstest]
+#[case::two_objects("kind: Pod\nmetadata: {name: a}\nkind: Pod\nmetadata: {name: b}", "put ---")]
+#[case::merged_text("kind: Pod\nmetadata:\n  <<: web", "<< is not a mapping")]
+fn a_mapping_that_would_lose_data_is_reported(#[case] text: &str, #[case] cause: &str) {
+    let (_, diagnostics) = read_used(text.as_bytes(), 8 << 10);
+    assert_eq!(diagnostics.len(), 1, "{diagnostics:?}");
+    assert!(diagnostics[0].message.contains(cause), "{diagnostics:?}");
+}
+
 #[test]
 fn deep_nesting_is_left_to_the_library() {
     let text = format!("a:\n{}1\n", "- ".repeat(100_000));

@@ -1,15 +1,18 @@
 //! Parses the text of one object. Fields that are not used are skipped.
 
 use std::borrow::Cow;
-use std::fmt;
+use std::{fmt, mem};
 
-use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
+use serde::de::{DeserializeSeed, Error as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 use serde_saphyr::{DefaultMessageFormatter, MessageFormatter as _};
 
 use super::super::fields::{Fields, declared_fields, used_fields};
 use super::{Detail, Syntax, block};
+
+/// Takes its entries from other mappings: <https://yaml.org/type/merge.html>.
+const MERGE_KEY: &str = "<<";
 
 /// Why a text cannot be parsed.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -117,19 +120,23 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
     })?;
     super::from_yaml(text).map_err(|error| ParseError {
         line: error.location().map_or(1, |location| usize::try_from(location.line()).unwrap_or(1)),
-        message: without_secret(
-            &DefaultMessageFormatter.format_message(error.without_snippet()),
-            text,
-        ),
+        message: DefaultMessageFormatter.format_message(error.without_snippet()).into_owned(),
     })
 }
 
-/// The parser quotes a repeated key, which in a Secret may be part of a value that lacks quotes.
-fn without_secret(message: &str, text: &str) -> String {
-    const REPEATED: &str = "duplicate mapping key";
-    let message = message.trim_end_matches(", set DuplicateKeyPolicy in Options if acceptable");
-    if message.starts_with(REPEATED) && text.contains("Secret") { REPEATED } else { message }
-        .to_owned()
+/// Adds the entries of the mappings under a merge key. In a list of mappings, the first one wins.
+fn merge(map: &mut Map<String, Value>, merged: Value) -> Result<(), &'static str> {
+    match merged {
+        Value::Object(entries) => map.extend(entries),
+        Value::Array(mappings) => {
+            for mapping in mappings.into_iter().rev() {
+                merge(map, mapping)?;
+            }
+        }
+        Value::Null => {}
+        _ => return Err("the value of << is not a mapping"),
+    }
+    Ok(())
 }
 
 impl<'de> Deserialize<'de> for WholeValue {
@@ -203,9 +210,22 @@ impl<'de> Visitor<'de> for UsedValue<'_> {
         Ok(Value::Array(list))
     }
 
+    /// As in kubectl and Helm, a later entry replaces an earlier one, also if either is merged.
     fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Value, A::Error> {
         let mut map = Map::new();
+        let mut has_kind = false;
         while let Some(Key(key)) = entries.next_key()? {
+            if key == MERGE_KEY {
+                let merged = entries.next_value_seed(UsedValue(self.0))?;
+                merge(&mut map, merged).map_err(A::Error::custom)?;
+                continue;
+            }
+
+            // Without the marker between two objects, the second one would hide the first.
+            if key == "kind" && mem::replace(&mut has_kind, true) {
+                return Err(A::Error::custom("kind is given twice: put --- between two objects"));
+            }
+
             match self.0.of(&key) {
                 Some(fields) => {
                     map.insert(key.into_owned(), entries.next_value_seed(UsedValue(fields))?);
