@@ -237,7 +237,8 @@ fn print_progress(progress: &str) {
     let _ = writeln!(std::io::stderr(), "bench: {progress}");
 }
 
-/// The last line of each section. It names the machine, since sections can be measured apart.
+/// The last line of each section. It names the machine and the compiler, since sections can be
+/// measured apart.
 fn describe_run() -> anyhow::Result<String> {
     if let Some(divisor) = trial_divisor() {
         return Ok(format!("{TRIAL} with sizes divided by {divisor}. Do not commit it."));
@@ -253,7 +254,12 @@ fn describe_run() -> anyhow::Result<String> {
     let kernel = output(Command::new("uname").arg("-sr"))?;
     let kernel: Vec<&str> = kernel.trim().split(['.', '-']).take(2).collect();
     let cores = std::thread::available_parallelism()?;
-    Ok(format!("Machine: {cores} cores of {model}, {gibibytes} GiB, {}.", kernel.join(".")))
+    let machine = format!("{cores} cores of {model}, {gibibytes} GiB, {}", kernel.join("."));
+
+    let compiler = output(Command::new("rustc").arg("--version"))?;
+    let version = compiler.split(' ').nth(1).context("rustc printed no version")?;
+    let version = version.rsplit_once('.').map_or(version, |(minor, _)| minor);
+    Ok(format!("Machine: {machine}. Compiler: Rust {version}."))
 }
 
 /// Runs a command that prints to the terminal.
