@@ -69,7 +69,8 @@ fn a_misspelled_kind_is_an_error(#[case] head: &str, #[case] expected: Option<&s
 fn an_error_of_the_parser_quotes_no_secret(
     #[values(
         "*leak",
-        "{leak: 1, leak: 2}",
+        "{kind: leak, kind: leak}",
+        "{<<: leak}",
         "\"leak",
         "[leak",
         "!!int leak",
