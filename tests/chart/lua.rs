@@ -68,8 +68,8 @@ fn the_agent_understands_the_recorded_lines_and_counts_a_damaged_one() {
         fluent_bit.write_log("istio-system", &lines);
         wait("the agent accepts logs", || fluent_bit.flush().is_ok());
         let status = || cluster.get("flowsources")["items"][0]["status"].clone();
-        wait("the last line is counted", || status()["unreadable"].as_u64() > Some(0));
-        // 58 access lines, 27 policy lines and the damaged one.
+        // 58 access lines, 27 policy lines and the damaged one, which may be counted first.
+        wait("all lines are counted", || status()["received"].as_u64() >= Some(86));
         let status = status();
         assert_eq!([&status["received"], &status["unreadable"]], [86, 1], "{status}");
     });
