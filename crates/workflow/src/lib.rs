@@ -75,7 +75,7 @@ pub use store_view::StoreView;
 pub use suspend::{resume, suspend};
 pub use table::{
     Connection, ConnectionState, ConnectionStatus, CutViolations, Table, UncoveredConnections,
-    allow_into, group_drops, workload_of,
+    allow_into, group_drops, is_essential_rule, workload_of,
 };
 pub use table_gap::table_warnings;
 pub use timing::{LOADING_TIME, Successes, is_before_its_rule};

@@ -49,7 +49,7 @@ pub(crate) use entry::{Entry, Listing};
 pub(crate) use inherited::RuleCopy;
 pub(crate) use row::Row;
 pub(crate) use status::rows_of_rules;
-pub use status::{ConnectionState, ConnectionStatus};
+pub use status::{ConnectionState, ConnectionStatus, is_essential_rule};
 pub use uncovered::UncoveredConnections;
 
 /// The rows, and the decisions to keep some of them blocked. The decision to allow one is its rules.

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use netenf_api::{Provenance, RuleEvidence, Suggestion};
-use netenf_proposals::connection::End;
 use netenf_proposals::lifecycle::peer::address_blocks;
 use netenf_proposals::lifecycle::{
     MatchedEvidence, Resource, RuleKey, RuleWithEvidence, rules_with_evidence,
 };
 use netenf_proposals::text::{PeerNames, port_text};
+use netenf_workflow::is_essential_rule;
 
 use super::{
     Cell, Columns, Item, Row, RowId, detail, direction_name, peer_name, port_name, port_range,
@@ -25,8 +25,6 @@ pub(crate) const COLUMNS: Columns = Columns {
 };
 
 pub(super) const REFUSED: &str = "refused";
-
-const DNS_PORT: u16 = 53;
 
 /// The rules that an object had when the review first listed it.
 #[derive(Debug)]
@@ -107,9 +105,7 @@ fn rule_row(entry: &RuleEvidence, state: &'static str, tone: Tone) -> Row {
         Cell::text(entry.provenance.as_str()),
     ];
     let mut row = row(Item::Rule(RuleKey::of(entry)), state, tone, rule_peer(entry), cells);
-    row.is_essential = entry.provenance == Provenance::Infrastructure
-        || entry.port == Some(DNS_PORT)
-        || End::server(&entry.peer) == End::ApiServer;
+    row.is_essential = is_essential_rule(entry);
     row.fields.ports.extend(port_range(entry.port, entry.end_port));
     let example = entry.example.iter().map(|it| format!("{} -> {}", it.source, it.destination));
     row.details.extend(entry.first_seen.iter().map(|time| detail("FIRST", time.0)));

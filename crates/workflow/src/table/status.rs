@@ -206,9 +206,18 @@ impl Table {
     }
 }
 
-/// Whether the connection is a DNS lookup, or has the API server at one end.
+/// Whether a rule is for DNS, the API server or other infrastructure.
+pub fn is_essential_rule(rule: &RuleEvidence) -> bool {
+    rule.provenance == Provenance::Infrastructure
+        || is_dns_or_api_server(rule.port, &[&End::server(&rule.peer)])
+}
+
 fn is_essential(key: &ConnectionKey) -> bool {
-    key.port == Some(cluster_dns::PORT) || [&key.client, &key.server].contains(&&End::ApiServer)
+    is_dns_or_api_server(key.port, &[&key.client, &key.server])
+}
+
+fn is_dns_or_api_server(port: Option<u16>, ends: &[&End]) -> bool {
+    port == Some(cluster_dns::PORT) || ends.contains(&&End::ApiServer)
 }
 
 /// Removes the calls with a hidden network for which the rule of a person has a row.
@@ -252,7 +261,7 @@ fn describe_count(count: u64) -> String {
 
 #[cfg(test)]
 mod tests {
-    use netenf_api::Protocol;
+    use netenf_api::{PeerRef, Protocol};
     use rstest::rstest;
 
     use super::*;
@@ -274,5 +283,21 @@ mod tests {
     ) {
         let key = ConnectionKey { client, server, port: Some(port), protocol: Protocol::Tcp };
         assert_eq!(ConnectionStatus::allowed(&key, 1, None).is_essential, expected);
+    }
+
+    #[rstest]
+    #[case::dns("Deployment", 53, Provenance::Observed, true)]
+    #[case::api_server("ApiServer", 6443, Provenance::Observed, true)]
+    #[case::control_plane("Deployment", 15012, Provenance::Infrastructure, true)]
+    #[case::application("Deployment", 15012, Provenance::Observed, false)]
+    fn rules_for_infrastructure_are_essential(
+        #[case] kind: &str,
+        #[case] port: u16,
+        #[case] provenance: Provenance,
+        #[case] expected: bool,
+    ) {
+        let peer = PeerRef { kind: Some(kind.to_owned()), ..PeerRef::default() };
+        let rule = RuleEvidence::new(peer, Some(port), Protocol::Tcp, provenance);
+        assert_eq!(is_essential_rule(&rule), expected);
     }
 }
