@@ -131,8 +131,7 @@ pub(super) fn allow(model: &mut Model) {
     };
 
     if connections.len() > 1 && connections.iter().any(|connection| connection.is_guess) {
-        connections.retain(|connection| !connection.is_guess);
-        command.connections = connections.iter().map(|connection| connection.id.clone()).collect();
+        leave_out(&mut command, &mut connections, |connection| connection.is_guess);
         model.notify(Tone::Warning, "guessed connections are left out; allow each one alone");
         if connections.is_empty() {
             return;
@@ -181,8 +180,7 @@ fn blocking(model: &mut Model) -> Option<Command> {
     // Marking all rows must not cut the pods off from DNS.
     let has_essential = connections.iter().any(|connection| connection.is_essential);
     if has_essential && model.namespaces.connections.has_marks() {
-        connections.retain(|connection| !connection.is_essential);
-        command.connections = connections.iter().map(|connection| connection.id.clone()).collect();
+        leave_out(&mut command, &mut connections, |connection| connection.is_essential);
         model.notify(Tone::Plain, ESSENTIAL_LEFT_OUT);
         if connections.is_empty() {
             return None;
@@ -193,6 +191,16 @@ fn blocking(model: &mut Model) -> Option<Command> {
         command.verb = Verb::Block;
     }
     Some(command)
+}
+
+/// Removes connections from a selection and from its command.
+fn leave_out(
+    command: &mut Command,
+    connections: &mut Vec<ConnectionStatus>,
+    is_left_out: fn(&ConnectionStatus) -> bool,
+) {
+    connections.retain(|connection| !is_left_out(connection));
+    command.connections = connections.iter().map(|connection| connection.id.clone()).collect();
 }
 
 /// The command for the marked or selected connections that lack the `wanted` state.
