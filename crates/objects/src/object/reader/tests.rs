@@ -178,6 +178,7 @@ fn repeated_and_merged_keys_are_read_as_by_kubectl(#[case] labels: &str, #[case]
 
 #[rstest]
 #[case::two_objects("kind: Pod\nmetadata: {name: a}\nkind: Pod\nmetadata: {name: b}", "put ---")]
+#[case::two_kinds_in_json(r#"{"kind": "Pod", "kind": "Service"}"#, "kind is given twice")]
 #[case::merged_text("kind: Pod\nmetadata:\n  <<: web", "<< is not a mapping")]
 fn a_mapping_that_would_lose_data_is_reported(#[case] text: &str, #[case] cause: &str) {
     let (_, diagnostics) = read_used(text.as_bytes(), 8 << 10);
