@@ -230,12 +230,10 @@ bench-tools: toolchain
 bench: bench-tools ## Measure beside the peers, and write docs/benchmarks.md, or only its SECTIONS; about two hours
 	$(BENCH) $(SECTIONS)
 
-# Both agents get the same profile and features, so that the ratios compare the code.
-bench-agent: bench-tools ## Write the section on the agent: an hour of known traffic, beside the agent of RELEASE; about 80 minutes
+bench-agent: bench-tools static-agent ## Write the section on the agent: an hour of known traffic, beside the agent of RELEASE; about 80 minutes
 	release=$$(tests/compat/build-release.sh $(RELEASE) netenf-agent); \
-	  $(CARGO) build --locked --release -p netenf-agent; \
-	  cp $${CARGO_TARGET_DIR:-target}/{debug,release}/generate-flows; \
-	  NETENF_BENCH_RELEASE=$$release/bin NETENF_BENCH_PROGRAMS=$${CARGO_TARGET_DIR:-target}/release $(BENCH) agent
+	  cp $${CARGO_TARGET_DIR:-target}/debug/generate-flows target/image; \
+	  NETENF_BENCH_RELEASE=$$release/bin NETENF_BENCH_PROGRAMS=target/image $(BENCH) agent
 
 bench-review: bench-tools ## Write the section on the review: 10,000 proposals and 1,000 flows a second; about five minutes
 	$(BENCH) review
