@@ -4,10 +4,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
-use netenf_analysis::neighbors::{Contacts, Directory, Neighbors, Visible};
+use netenf_analysis::neighbors::{Contacts, Directory, Neighbors, ViewerCopy, Visible};
 use netenf_analysis::recorded_traffic::request::Request;
 use netenf_api::connection_table::NEIGHBORS;
 use netenf_api::{ConnectionTable, ConnectionTableSpec};
@@ -113,8 +113,9 @@ impl NeighborWriter {
 
     /// Returns false if it had to stop before the last namespace.
     async fn update_all(&self, state: &mut State) -> bool {
-        let all = self.with_index(&mut state.cost, |index| {
-            state.directory.visible(index, &shared_clients(index))
+        let all = timed(&mut state.cost, || {
+            let index = self.index();
+            state.directory.visible(&index, &shared_clients(&index))
         });
         state.written.retain(|namespace, _| all.contains_key(namespace));
         state.announcements.retain(|namespace| all.contains_key(namespace));
@@ -151,15 +152,17 @@ impl NeighborWriter {
         visible: &Visible,
         cost: &mut Duration,
     ) -> (ConnectionTableSpec, Vec<Request>) {
-        // The index is not locked together with the cache.
-        let start = Instant::now();
-        let others: Vec<_> = visible.objects.iter().filter_map(|key| self.resource(key)).collect();
-        let own = if visible.has_requests { self.policies_in(namespace) } else { Vec::new() };
-        *cost += start.elapsed();
+        timed(cost, || {
+            // Whole objects are large, so only one is decompressed at a time.
+            // The index is not locked together with the cache.
+            let objects = visible.objects.iter().filter_map(|key| self.resource(key));
+            let copy = |object| ViewerCopy::new(&object, namespace, visible, &self.index());
+            let copies: Vec<_> = objects.map(copy).collect();
+            let own = if visible.has_requests { self.policies_in(namespace) } else { Vec::new() };
 
-        self.with_index(cost, |index| {
-            let neighbors = Neighbors::new(namespace, visible, others, index);
-            let waiting = requests::find_waiting(namespace, own, &neighbors, index);
+            let index = self.index();
+            let neighbors = Neighbors::new(namespace, visible, copies, &index);
+            let waiting = requests::find_waiting(namespace, own, &neighbors, &index);
             (neighbors.encode(), waiting)
         })
     }
@@ -182,12 +185,8 @@ impl NeighborWriter {
         written.map(drop).map_err(|error| error.cause)
     }
 
-    fn with_index<T>(&self, cost: &mut Duration, compute: impl FnOnce(&Index) -> T) -> T {
-        let start = Instant::now();
-        let result =
-            block_in_place(|| compute(&self.index.read().unwrap_or_else(PoisonError::into_inner)));
-        *cost += start.elapsed();
-        result
+    fn index(&self) -> RwLockReadGuard<'_, Index> {
+        self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn resource(&self, key: &ResourceKey) -> Option<Resource> {
@@ -203,4 +202,12 @@ impl NeighborWriter {
         let keys = cache.outlines_in(namespace).map(|(key, _)| key);
         keys.filter_map(|key| cache.policy(key)).map(Resource::from).collect()
     }
+}
+
+/// Runs a long computation, and adds its time to `cost`.
+fn timed<T>(cost: &mut Duration, compute: impl FnOnce() -> T) -> T {
+    let start = Instant::now();
+    let result = block_in_place(compute);
+    *cost += start.elapsed();
+    result
 }

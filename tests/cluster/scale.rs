@@ -1,6 +1,6 @@
 //! The agent under load: its API requests, memory and processor time.
 //!
-//! The test checks the number of writes in a small cluster. The benchmarks measure large ones.
+//! The tests check writes and memory in small clusters. The benchmarks measure large ones.
 #![expect(
     clippy::cast_possible_truncation,
     clippy::cast_precision_loss,
@@ -26,6 +26,7 @@ mod benchmark;
 mod feed;
 mod live_traffic;
 mod monitor_benchmark;
+mod neighbors;
 pub(crate) mod usage;
 pub(crate) mod workloads;
 mod write_counter;

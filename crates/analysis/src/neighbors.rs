@@ -22,6 +22,7 @@ mod copy;
 mod foreign_policy;
 
 pub use contacts::{Contacts, Directory, MAX_WANTED_SERVICES, Visible, wanted_services};
+pub use copy::ViewerCopy;
 
 const VERSION: i32 = 1;
 
@@ -60,11 +61,11 @@ struct NeighborNamespace {
 }
 
 impl Neighbors {
-    /// What `viewer` is told about all that is `visible` to it, of which `objects` are the policies.
+    /// What `viewer` is told about all that is `visible` to it, with the `copies` of its objects.
     pub fn new(
         viewer: &str,
         visible: &Visible,
-        objects: impl IntoIterator<Item = Resource>,
+        copies: impl IntoIterator<Item = ViewerCopy>,
         index: &Index,
     ) -> Self {
         let Visible { workloads, services, .. } = visible;
@@ -84,9 +85,8 @@ impl Neighbors {
             }
         }
 
-        for object in objects {
-            let shown = namespaces.entry(object.key().namespace).or_default();
-            shown.add_copy(copy::for_viewer(&object, viewer, workloads, index));
+        for ViewerCopy(copy) in copies {
+            namespaces.entry(copy.key().namespace).or_default().add_copy(copy);
         }
 
         // With kube-system among the Namespaces, all others would seem to be deleted.

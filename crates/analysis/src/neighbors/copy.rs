@@ -21,8 +21,20 @@ use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::violation_peer;
 
-/// The copy of `object` for the namespace `viewer`, which is told about these `workloads`.
-pub(super) fn for_viewer(
+use super::Visible;
+
+/// A proposal or policy without what concerns others than the namespace that reads it.
+#[derive(Debug)]
+pub struct ViewerCopy(pub(super) Resource);
+
+impl ViewerCopy {
+    /// The copy of `object` for the namespace `viewer`, which is told about all that is `visible`.
+    pub fn new(object: &Resource, viewer: &str, visible: &Visible, index: &Index) -> Self {
+        Self(for_viewer(object, viewer, &visible.workloads, index))
+    }
+}
+
+fn for_viewer(
     object: &Resource,
     viewer: &str,
     workloads: &BTreeSet<Workload>,

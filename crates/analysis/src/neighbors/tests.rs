@@ -59,8 +59,9 @@ fn told(viewer: &str, objects: &[Resource], index: &Index) -> Neighbors {
     }
 
     let visible = &directory.visible(index, &BTreeSet::new())[viewer];
-    let shown = objects.iter().filter(|object| visible.objects.contains(&object.key())).cloned();
-    Neighbors::decode(&Neighbors::new(viewer, visible, shown, index).encode()).unwrap()
+    let shown = objects.iter().filter(|object| visible.objects.contains(&object.key()));
+    let copies = shown.map(|object| ViewerCopy::new(object, viewer, visible, index));
+    Neighbors::decode(&Neighbors::new(viewer, visible, copies, index).encode()).unwrap()
 }
 
 /// The answers to the requests of the shop.
