@@ -158,11 +158,12 @@ impl NeighborWriter {
             let objects = visible.objects.iter().filter_map(|key| self.resource(key));
             let copy = |object| ViewerCopy::new(&object, namespace, visible, &self.index());
             let copies: Vec<_> = objects.map(copy).collect();
-            let own = if visible.has_requests { self.policies_in(namespace) } else { Vec::new() };
+            let policies =
+                if visible.has_requests { self.policies_in(namespace) } else { Vec::new() };
 
             let index = self.index();
             let neighbors = Neighbors::new(namespace, visible, copies, &index);
-            let waiting = requests::find_waiting(namespace, own, &neighbors, &index);
+            let waiting = requests::find_waiting(namespace, policies, &neighbors, &index);
             (neighbors.encode(), waiting)
         })
     }
