@@ -78,7 +78,7 @@ controller:
   serviceAccount:
     annotations: {}
   resources:
-    requests: {cpu: 50m, memory: 160Mi}
+    requests: {cpu: 50m, memory: 192Mi}
     limits: {memory: 1Gi}
   podSecurityContext: &nonRoot
     runAsNonRoot: true
