@@ -183,8 +183,10 @@ fn remove_deleted_entries<'a>(
     for &stored in selected {
         let namespace = stored.object.key().namespace;
         let items = stored.object.uncovered().iter().map(|item| (&item.id, &item.peer));
-        let violations =
-            stored.object.listed_violations().map(|own| (&own.id, violation_peer(own)));
+        let violations = stored
+            .object
+            .listed_violations()
+            .map(|violation| (&violation.id, violation_peer(violation)));
         let deleted = items
             .chain(violations)
             .filter(|(_, peer)| is_in_deleted_namespace(index, &namespace, peer));

@@ -241,9 +241,11 @@ fn version_of(object: &Resource) -> u64 {
     let is_foreign =
         |peer: &PeerRef| peer.namespace.is_some() && peer.namespace != metadata.namespace;
 
-    let violations = object.violations().iter().filter(|own| is_foreign(violation_peer(own)));
-    let violations: Vec<_> =
-        violations.map(|own| (&own.id, own.last_seen.0.as_second() / 60)).collect();
+    let violations =
+        object.violations().iter().filter(|violation| is_foreign(violation_peer(violation)));
+    let violations: Vec<_> = violations
+        .map(|violation| (&violation.id, violation.last_seen.0.as_second() / 60))
+        .collect();
     let manual = object.evidence().iter().filter(|rule| rule.provenance == Provenance::Manual);
     let manual: Vec<_> = manual.map(|rule| (&rule.peer.name, rule.port, &rule.notes)).collect();
 

@@ -30,38 +30,30 @@ pub struct ViewerCopy(pub(super) Resource);
 impl ViewerCopy {
     /// The copy of `object` for the namespace `viewer`, which is told about all that is `visible`.
     pub fn new(object: &Resource, viewer: &str, visible: &Visible, index: &Index) -> Self {
-        Self(for_viewer(object, viewer, &visible.workloads, index))
+        let is_own = |peer: &PeerRef| peer.namespace.as_deref() == Some(viewer);
+        let mut copy = with_rules_for(object, viewer, &index.namespace_labels(viewer));
+
+        let evidence = object.evidence().iter().filter(|rule| is_own(&rule.peer));
+        *copy.evidence_mut() = evidence.map(without_details).collect();
+
+        if let Resource::Policy(policy) = &mut copy {
+            let violations =
+                object.violations().iter().filter(|violation| is_own(violation_peer(violation)));
+            Arc::make_mut(policy).status.get_or_insert_default().violations =
+                violations.cloned().collect();
+        }
+
+        let mut decisions = KeptBlocked::reasons(object);
+        decisions.retain(|connection, _| has_end_in(connection, viewer));
+        KeptBlocked::set_annotated(&mut copy, &decisions);
+
+        for name in [SCOPE_ANNOTATION, SUSPENDED_ANNOTATION] {
+            // A suspension names its author.
+            let shown = |value| if name == SUSPENDED_ANNOTATION { "by its owner" } else { value };
+            copy.set_annotation(name, object.annotation(name).map(shown).map(str::to_owned));
+        }
+        Self(with_open_pods(copy, object, &visible.workloads, index))
     }
-}
-
-fn for_viewer(
-    object: &Resource,
-    viewer: &str,
-    workloads: &BTreeSet<Workload>,
-    index: &Index,
-) -> Resource {
-    let is_own = |peer: &PeerRef| peer.namespace.as_deref() == Some(viewer);
-    let mut copy = with_rules_for(object, viewer, &index.namespace_labels(viewer));
-
-    let evidence = object.evidence().iter().filter(|rule| is_own(&rule.peer));
-    *copy.evidence_mut() = evidence.map(without_details).collect();
-
-    if let Resource::Policy(policy) = &mut copy {
-        let violations = object.violations().iter().filter(|own| is_own(violation_peer(own)));
-        Arc::make_mut(policy).status.get_or_insert_default().violations =
-            violations.cloned().collect();
-    }
-
-    let mut decisions = KeptBlocked::reasons(object);
-    decisions.retain(|connection, _| has_end_in(connection, viewer));
-    KeptBlocked::set_annotated(&mut copy, &decisions);
-
-    for name in [SCOPE_ANNOTATION, SUSPENDED_ANNOTATION] {
-        // A suspension names its author.
-        let shown = |value| if name == SUSPENDED_ANNOTATION { "by its owner" } else { value };
-        copy.set_annotation(name, object.annotation(name).map(shown).map(str::to_owned));
-    }
-    with_open_pods(copy, object, workloads, index)
 }
 
 /// The spec of `object` with only the rules that can match pods of `viewer`, which has these `labels`.
