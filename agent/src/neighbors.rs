@@ -17,7 +17,7 @@ use netenf_cluster::lease::Leadership;
 use netenf_cluster::writer::{Cause, Writer};
 use netenf_derive::declared::shared_clients;
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::{Resource, ResourceKey, ResourceKind};
+use netenf_proposals::lifecycle::{Decisions, Resource, ResourceKey, ResourceKind};
 use tokio::sync::watch;
 use tokio::task::block_in_place;
 use tokio::time::sleep;
@@ -190,18 +190,23 @@ impl NeighborWriter {
         self.index.read().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// A request is announced only once, so it needs its reason before the status has it.
     fn resource(&self, key: &ResourceKey) -> Option<Resource> {
         let name = ObjectKey::new(&key.namespace, &key.name);
-        match key.kind {
+        let stored = match key.kind {
             ResourceKind::Policy => self.cache.lock().policy(&name).map(Resource::from),
             ResourceKind::Proposal => self.cache.lock().proposal(&name).map(Resource::from),
-        }
+        };
+        stored.map(Decisions::applied)
     }
 
     fn policies_in(&self, namespace: &str) -> Vec<Resource> {
         let cache = self.cache.lock();
         let keys = cache.outlines_in(namespace).map(|(key, _)| key);
-        keys.filter_map(|key| cache.policy(key)).map(Resource::from).collect()
+        keys.filter_map(|key| cache.policy(key))
+            .map(Resource::from)
+            .map(Decisions::applied)
+            .collect()
     }
 }
 

@@ -62,6 +62,30 @@ impl<'a> Kubectl<'a> {
         self.patch(&format!("{object}/status"), patch);
     }
 
+    /// Adds an admission policy that answers "frozen" to each write of netenf's `resource` in the
+    /// namespace. The `action` is `Warn` or `Deny`. The API server needs a moment to apply it.
+    pub(crate) fn freeze(&self, resource: &str, action: &str) {
+        let apply = |kind: &str, spec: Value| {
+            self.apply(&json!({
+                "apiVersion": "admissionregistration.k8s.io/v1", "kind": kind,
+                "metadata": {"name": self.namespace}, "spec": spec,
+            }));
+        };
+        let rule = json!({
+            "apiGroups": [netenf_api::GROUP], "apiVersions": ["*"],
+            "operations": ["*"], "resources": [resource],
+        });
+        let selector = json!({"matchLabels": {"kubernetes.io/metadata.name": self.namespace}});
+        let policy = json!({
+            "matchConstraints": {"resourceRules": [rule], "namespaceSelector": selector},
+            "validations": [{"expression": "false", "message": "frozen"}],
+        });
+        let binding = json!({"policyName": self.namespace, "validationActions": [action]});
+
+        apply("ValidatingAdmissionPolicy", policy);
+        apply("ValidatingAdmissionPolicyBinding", binding);
+    }
+
     /// The object; `None` if it does not exist.
     pub(crate) fn get(&self, object: &str) -> Option<Value> {
         let object = self.client.get(&format!("-n={} {object}", self.namespace)).unwrap();

@@ -132,27 +132,8 @@ fn a_viewer_gets_a_read_only_review_and_can_switch_contexts() {
 
 #[test]
 fn the_dialog_shows_warnings_of_the_api_server() {
-    let name = "review-warnings";
-    let shop = with_proposal(admin(), name);
-    let apply = |kind: &str, spec: Value| {
-        let (version, metadata) = ("admissionregistration.k8s.io/v1", json!({"name": name}));
-        shop.apply(
-            &json!({"apiVersion": version, "kind": kind, "metadata": metadata, "spec": spec}),
-        );
-    };
-    let rule = json!({
-        "apiGroups": [netenf_api::GROUP], "apiVersions": ["*"], "operations": ["*"], "resources": ["*"],
-    });
-    let selector = json!({"matchLabels": {"kubernetes.io/metadata.name": name}});
-    let spec = json!({
-        "matchConstraints": {"resourceRules": [rule], "namespaceSelector": selector},
-        "validations": [{"expression": "false", "message": "frozen"}],
-    });
-    apply("ValidatingAdmissionPolicy", spec);
-    apply(
-        "ValidatingAdmissionPolicyBinding",
-        json!({"policyName": name, "validationActions": ["Warn"]}),
-    );
+    let shop = with_proposal(admin(), "review-warnings");
+    shop.freeze("*", "Warn");
     let change = "annotate wnpp/web a=b --dry-run=server --warnings-as-errors";
     shop.wait("the API server warns", |kubectl| kubectl.try_run(change).is_err());
 

@@ -119,10 +119,7 @@ pub(crate) fn with_decisions(mut object: Resource) -> Resource {
     let metadata = object.metadata_mut();
     trim_managed_fields(metadata, None);
     metadata.managed_fields.take_if(|entries| entries.is_empty());
-    if let Some(Ok(decisions)) = Decisions::take(&mut object) {
-        decisions.apply(&mut object);
-    }
-    object
+    Decisions::applied(object)
 }
 
 fn unreadable(kind: ResourceKind, text: &str, error: &serde_json::Error) -> Diagnostic {

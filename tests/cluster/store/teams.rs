@@ -103,6 +103,19 @@ impl Teams {
         let [request] = &status["requests"].as_array().unwrap()[..] else { panic!("{status:#}") };
         request.clone()
     }
+
+    /// Waits for the Event that asks `namespace` for the connection whose name contains `part`, and
+    /// checks that it gives the `reason`.
+    #[track_caller]
+    fn await_announcement(&self, namespace: &str, part: &str, reason: &str) {
+        let kubectl = self.admin(namespace);
+        let is_request = |line: &&str| line.contains("ConnectionRequested") && line.contains(part);
+        let find = || kubectl.events().lines().find(is_request).map(str::to_owned);
+        kubectl.wait("the request is announced", |_| find().is_some());
+
+        let event = find().unwrap();
+        assert!(event.contains(reason), "{event}");
+    }
 }
 
 /// Creates a namespace with its servers, and a user who may do everything there and nothing elsewhere.
@@ -184,7 +197,7 @@ fn a_release_waits_until_the_other_team_has_allowed_its_call(
     let request = teams.await_request(teams.billing());
     assert_eq!(request["reason"], "shows prices");
     assert_eq!(undecided(teams.billing()), 1);
-    teams.admin("billing").wait("there is an Event", |own| own.events().contains("shows prices"));
+    teams.await_announcement("billing", "shop/deployment/search", "shows prices");
     assert_eq!(policies(), before, "a request opens nothing");
 
     teams.billing().run(&format!("allow {}", request["id"].as_str().unwrap()));
@@ -196,6 +209,23 @@ fn a_release_waits_until_the_other_team_has_allowed_its_call(
     admin.run(&format!("check --from deployment/search --to billing/deployment/payments:{port}"));
     admin.expect("check --from deployment/search --to billing/deployment/ledger:22", 1, "");
     assert_eq!(teams.environment.agent.warnings(), [""; 0]);
+}
+
+#[test]
+fn a_request_has_its_reason_before_the_status_has_it() {
+    let teams = Teams::start(WORKLOADS, WORKLOADS);
+    let shop = teams.admin("shop");
+    shop.freeze("workloadnetworkpolicies/status", "Deny");
+    let probe =
+        "patch wnp/deployment-web-egress --subresource=status --type=merge -p {} --dry-run=server";
+    shop.wait("the status is frozen", |kubectl| {
+        kubectl.try_run(probe).is_err_and(|error| error.to_string().contains("frozen"))
+    });
+
+    let allow = "allow --from deployment/web --to billing/deployment/payments:9090";
+    teams.shop().run(&format!("{allow} --reason refunds --timeout 0s"));
+
+    teams.await_announcement("billing", "9090/TCP", "refunds");
 }
 
 #[test]

@@ -77,6 +77,15 @@ impl Decisions {
         Some(decisions)
     }
 
+    /// The `object` as it will be once the agent has moved its annotation to the status.
+    #[must_use]
+    pub fn applied(mut object: Resource) -> Resource {
+        if let Some(Ok(decisions)) = Self::take(&mut object) {
+            decisions.apply(&mut object);
+        }
+        object
+    }
+
     /// Stores the changes in the annotation of `object`, if there are any.
     pub fn annotate(&self, object: &mut Resource) {
         let text = serde_json::to_string(self).ok().filter(|_| *self != Self::default());
