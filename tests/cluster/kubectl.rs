@@ -86,6 +86,12 @@ impl<'a> Kubectl<'a> {
         apply("ValidatingAdmissionPolicyBinding", binding);
     }
 
+    /// Removes the admission policy of [`Self::freeze`].
+    pub(crate) fn unfreeze(&self) {
+        let kinds = "validatingadmissionpolicy,validatingadmissionpolicybinding";
+        self.run(&format!("delete {kinds} {}", self.namespace));
+    }
+
     /// The object; `None` if it does not exist.
     pub(crate) fn get(&self, object: &str) -> Option<Value> {
         let object = self.client.get(&format!("-n={} {object}", self.namespace)).unwrap();

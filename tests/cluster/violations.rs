@@ -198,24 +198,6 @@ fn counts_all_source_ports_of_an_address_in_one_violation() {
     assert_eq!(sent, [(&json!("203.0.113.7"), &json!(150))]);
 }
 
-/// An admission policy that rejects all writes to the status of policies.
-const REJECT_STATUS: &str = "
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: no-status}
-spec:
-  failurePolicy: Fail
-  matchConstraints:
-    resourceRules:
-    - {apiGroups: [networkenforcer.kubewarden.io], apiVersions: [v1alpha1], operations: [UPDATE], resources: [workloadnetworkpolicies/status]}
-  validations: [{expression: 'false', message: not now}]
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: no-status}
-spec: {policyName: no-status, validationActions: [Deny]}
-";
-
 /// A rejected write of violations is retried, and the agent writes the last ones before it ends.
 #[test]
 fn violations_survive_rejected_writes_and_a_restart() {
@@ -224,7 +206,7 @@ fn violations_survive_rejected_writes_and_a_restart() {
     kubectl.apply(&policy(NAME, "protect"));
     kubectl.wait("the native policy exists", |it| it.get(NATIVE).is_some());
     kubectl.wait_for_condition(POLICY, "Ready", "True", "Valid");
-    plane.admin().kubectl_with_input(REJECT_STATUS, &["apply", "-f", "-"]).unwrap();
+    kubectl.freeze("workloadnetworkpolicies/status", "Deny");
     let refusals = || agent.writes_with_outcome("Forbidden") + agent.writes_with_outcome("Invalid");
     let sent = Cell::new(0_u16);
     kubectl.wait("the admission policy is enforced", |_| {
@@ -237,7 +219,7 @@ fn violations_survive_rejected_writes_and_a_restart() {
     kubectl.wait("the native policy is deleted", |it| it.get(NATIVE).is_none());
     kubectl
         .wait("the Event is published", |it| it.events().contains("cannot write what was learned"));
-    plane.admin().kubectl_with_input(REJECT_STATUS, &["delete", "-f", "-"]).unwrap();
+    kubectl.unfreeze();
     let count = || kubectl.get(POLICY).unwrap()["status"]["violationCount"].as_u64().unwrap_or(0);
     kubectl.wait("all violations are written", |_| count() == u64::from(sent.get()));
     agent.stop();
