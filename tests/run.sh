@@ -38,19 +38,20 @@ has() {
 
 # step NAME COMMAND...
 step() {
-  local name=$1 start=$SECONDS status=0 result=ok
+  local name=$1 status=0 result=ok TIMEFORMAT='%0R %0U %0S' times elapsed user system
   local log=$logs/${name//[ \/]/-}.log
   shift
   touch "$log.running"
   # A server that a test left behind must not hold the locks of this script and of .ci/run.
-  "$@" >"$log" 2>&1 8>&- 9>&- || status=$?
+  times=$({ time "$@" >"$log" 2>&1 8>&- 9>&-; } 2>&1) || status=$?
+  read -r elapsed user system <<<"$times"
   rm "$log.running"
   if ((status != 0)); then
     result=FAILED
     echo "$name" >>"$logs/failed"
     grep -vE '^test .* \.\.\. (ok|ignored)|^lock |^ +(Compiling|Checking) ' "$log" || true
   fi
-  printf '%-6s %5d s  %s%s\n' "$result" $((SECONDS - start)) "$name" "$(count_tests "$log" | sed 's/^/: /')"
+  printf '%-6s %5d s %5d s CPU  %s%s\n' "$result" "$elapsed" $((user + system)) "$name" "$(count_tests "$log" | sed 's/^/: /')"
 }
 
 # count_tests [VARIABLE=VALUE]... LOG...
