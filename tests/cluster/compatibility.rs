@@ -20,6 +20,7 @@ mod programs;
 mod record;
 mod revisions;
 mod table;
+mod teams;
 
 const NAMESPACES: [&str; 2] = ["shop", "monitoring"];
 

@@ -1,0 +1,33 @@
+apiVersion: networkenforcer.kubewarden.io/v1alpha1
+kind: WorkloadNetworkPolicy
+metadata:
+  name: deployment-cache-egress
+  namespace: shop
+  annotations:
+    networkenforcer.kubewarden.io/trial: 3153600000s
+spec:
+  mode: protect
+  backend: kubernetes
+  targetRef:
+    kind: Deployment
+    name: cache
+  direction: Egress
+  kubernetes:
+    podSelector:
+      matchLabels:
+        app: cache
+    policyTypes:
+    - Egress
+    egress:
+    - to:
+      - namespaceSelector:
+          matchLabels:
+            kubernetes.io/metadata.name: kube-system
+        podSelector:
+          matchLabels:
+            k8s-app: kube-dns
+      ports:
+      - protocol: TCP
+        port: 53
+      - protocol: UDP
+        port: 53
