@@ -12,6 +12,7 @@ mod evaluator;
 pub mod expected_pods;
 pub mod fit;
 pub mod flow;
+mod migrate;
 pub mod neighbors;
 pub mod preflight;
 pub mod query;

@@ -37,7 +37,7 @@ pub use gap::{GapCause, TableGap};
 pub use last_use::{LastUses, ObjectUses};
 pub use next_pods::group_ends;
 pub use release::{Inheritance, InheritedRule, Likeness, Overlay, Release, Rename};
-pub use saved_edge::{SavedEdge, SavedEndpoint, read_edges};
+pub use saved_edge::{SavedEdge, SavedEndpoint};
 pub use table::{DecodeError, KnownRows, MAX_LAG, SavedTable, namespaces_of};
 pub(crate) use table::{compress, decompress};
 

@@ -25,7 +25,7 @@ words! {
         /// Another policy denies it.
         DeniedByPolicy = "DeniedByPolicy",
         /// The enforcer denied it, although a rule of the policy allows it.
-        // Released programs refuse an object with a word that they do not know.
+        // Stored violations have this word.
         Unexpected = "Unknown",
     }
 }

@@ -23,6 +23,7 @@ mod edit;
 mod execute;
 mod history;
 mod lock;
+mod migrate;
 mod name;
 mod parse;
 mod plain;

@@ -1,13 +1,17 @@
 //! Decisions on single rules that are not written yet.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::{fmt, mem, slice};
+use std::{fmt, mem};
 
 use ipnet::IpNet;
 use netenf_proposals::lifecycle::{
-    self, AllowScope, InvalidEdit, Refusal, Resource, ResourceKey, RuleKey, Selection, Warning,
+    self, AllowScope, InvalidEdit, Refusal, Resource, ResourceKey, RuleKey, Warning,
 };
 use serde::{Deserialize, Serialize};
+
+mod migrate;
+
+use migrate::ItemDecision;
 
 /// The most steps that can be undone.
 const MAX_UNDO: usize = 100;
@@ -15,8 +19,7 @@ const MAX_UNDO: usize = 100;
 /// The decisions for each object, oldest first.
 pub type Pending = BTreeMap<ResourceKey, Vec<Decision>>;
 
-/// What the user decided on a rule or a suggestion. Decisions on the uncovered item of one object
-/// only come from the files of earlier releases.
+/// What the user decided on a rule or a suggestion.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Decision {
@@ -30,12 +33,9 @@ pub enum Decision {
     Note(RuleKey, String),
     /// Adds the narrowest rule for the uncovered item or suggestion with this ID.
     Allow(String),
-    /// Allows the uncovered item with this ID by its domain names.
-    AllowName(String),
-    /// Allows the uncovered item with this ID by these CIDRs, separated by commas.
-    AllowNetworks(String, String),
-    /// Accepts that the uncovered item with this ID has no rule.
-    Deny(String),
+    /// A decision that only the files of earlier releases have.
+    #[serde(untagged)]
+    Earlier(ItemDecision),
 }
 
 /// Why a decision cannot be applied.
@@ -73,25 +73,20 @@ pub(crate) struct Decisions {
 
 impl Decision {
     fn apply(&self, object: &Resource) -> Result<(Resource, Vec<Warning>), DecisionError> {
-        let allow = |id, scope| {
-            let allowed = lifecycle::allow(object, id, &scope)?;
-            Ok((allowed.object, allowed.warnings))
-        };
         let changed = match self {
             Self::Accept(rule) => lifecycle::restore(object, rule),
             Self::Refuse(rule) => lifecycle::refuse(object, rule),
             Self::Edit(rule, value) => lifecycle::edit_rule(object, rule, value.parse()?),
             Self::Note(rule, note) => lifecycle::add_note(object, rule, note),
-            Self::Deny(id) => {
-                lifecycle::accept_uncovered(object, Selection::Ids(slice::from_ref(id)))
-            }
-            Self::Allow(id) => return allow(id, AllowScope::narrowest(object, id)),
-            Self::AllowName(id) => return allow(id, AllowScope::Name),
-            Self::AllowNetworks(id, networks) => {
-                return allow(id, AllowScope::Networks(parse_networks(networks)?));
-            }
+            Self::Allow(id) => return allow(object, id, &AllowScope::narrowest(object, id)),
+            Self::Earlier(decision) => return decision.apply(object),
         };
         Ok((changed?, Vec::new()))
+    }
+
+    /// Whether it leaves the rules as they are.
+    pub(crate) const fn keeps_rules(&self) -> bool {
+        matches!(self, Self::Note(..) | Self::Earlier(ItemDecision::Deny(_)))
     }
 
     fn is_opposite(&self, other: &Self) -> bool {
@@ -109,9 +104,7 @@ impl fmt::Display for Decision {
             Self::Edit(rule, value) => write!(formatter, "change {rule} to {value}"),
             Self::Note(rule, note) => write!(formatter, "note on {rule}: {note}"),
             Self::Allow(id) => write!(formatter, "allow {id}"),
-            Self::AllowName(id) => write!(formatter, "allow {id} by name"),
-            Self::AllowNetworks(id, networks) => write!(formatter, "allow {id} as {networks}"),
-            Self::Deny(id) => write!(formatter, "leave {id} denied"),
+            Self::Earlier(decision) => decision.fmt(formatter),
         }
     }
 }
@@ -228,6 +221,15 @@ impl Decisions {
 pub(crate) fn parse_networks(list: &str) -> Result<Vec<IpNet>, DecisionError> {
     let parse = |text: &str| text.trim().parse().map_err(|_| DecisionError::Network(text.into()));
     list.split(',').map(parse).collect()
+}
+
+fn allow(
+    object: &Resource,
+    id: &str,
+    scope: &AllowScope,
+) -> Result<(Resource, Vec<Warning>), DecisionError> {
+    let allowed = lifecycle::allow(object, id, scope)?;
+    Ok((allowed.object, allowed.warnings))
 }
 
 /// Replaces the advice that names flags of the command line.

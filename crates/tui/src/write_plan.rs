@@ -109,7 +109,7 @@ impl ObjectWrite {
     pub(crate) fn remarks(&self) -> impl Iterator<Item = Line> {
         self.decisions
             .iter()
-            .filter(|decision| matches!(decision, Decision::Note(..) | Decision::Deny(_)))
+            .filter(|decision| decision.keeps_rules())
             .map(|decision| Tone::Plain.line(format!("~ {decision}")))
             .chain(self.warnings.iter().map(|text| warning(text)))
     }

@@ -7,9 +7,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::recorded_traffic::{
-    RecordedTraffic, SavedEdge, Timeline, read_edges, use_later_labels, use_later_names,
+    RecordedTraffic, SavedEdge, Timeline, use_later_labels, use_later_names,
 };
-use netenf_api::violation::MAX_VIOLATIONS;
 use netenf_api::{Direction, Mode, PeerRef, Violation};
 use netenf_learn::proposal::{Funnel, LearningResult, ObservedEdge};
 use netenf_objects::Index;
@@ -19,6 +18,7 @@ use netenf_proposals::render;
 use serde::{Deserialize, Serialize};
 
 mod files;
+mod migrate;
 mod parts;
 mod record;
 
@@ -42,7 +42,8 @@ struct Limits {
     nodes: usize,
 }
 
-/// The learned state, or one part of it. Its fields are those of the first version of `learned.json`.
+/// The learned state, or one part of it. Only its counters and times are serialized with it; each
+/// other entry is a record of its own.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct LearnedState {
@@ -57,32 +58,31 @@ pub struct LearnedState {
     pub first: Option<Time>,
     /// The time of the last flow.
     pub last: Option<Time>,
-    /// The first and the last second of each period with flows; empty in a state that earlier
-    /// versions wrote.
+    /// The first and the last second of each period with flows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     recorded: Vec<(i64, i64)>,
     /// The time in which the calls of each namespace were recorded.
     #[serde(skip)]
     active: BTreeMap<String, RecordedTime>,
     /// The last reported state of each node.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[serde(skip)]
     pub nodes: BTreeMap<String, String>,
-    #[serde(deserialize_with = "read_edges", skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip)]
     edges: Vec<SavedEdge>,
     /// The uncovered items that belong to no proposal.
-    #[serde(rename = "unplaced", skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip)]
     pub unassigned: Vec<Unassigned>,
     /// Connections that policies of others denied, the latest first.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip)]
     pub denied_by_others: Vec<Violation>,
     /// The denied attempts, also those that no status has room for.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(skip)]
     attempts: Vec<SavedEdge>,
     /// What had no room.
     #[serde(rename = "cut")]
     pub dropped: Dropped,
     /// What the last `--cluster-state` with a network plugin showed about it.
-    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(skip)]
     enforcement: Option<Enforcement>,
 }
 
@@ -300,16 +300,12 @@ impl LearnedState {
 
     /// The time in which flows were recorded.
     pub fn recorded(&self) -> RecordedTime {
-        let whole = self.first.as_ref().zip(self.last.as_ref());
-        let whole = whole.filter(|_| self.recorded.is_empty());
-        let whole = whole.map(|(first, last)| (first.0.as_second(), last.0.as_second()));
-        self.recorded.iter().copied().chain(whole).collect()
+        self.recorded.iter().copied().collect()
     }
 
-    /// Whether it has all connections that a policy in this `mode` can have denied. Earlier releases kept
-    /// few attempts, and a full status alone needs more.
+    /// Whether it has all connections that a policy in this `mode` can have denied.
     pub fn has_all_violations(&self, mode: Option<Mode>) -> bool {
-        let has_attempts = self.attempts.len() > MAX_VIOLATIONS && self.dropped.denials == 0;
+        let has_attempts = !migrate::may_lack_attempts(self) && self.dropped.denials == 0;
         self.dropped.edges == 0 && (mode == Some(Mode::Monitor) || has_attempts)
     }
 

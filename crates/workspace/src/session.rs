@@ -88,7 +88,7 @@ impl Session {
     /// the selected one if the user may not list all.
     pub fn open(workspace: &Workspace) -> Result<Self, CommandError> {
         let Some(cluster) = workspace.cluster() else {
-            let store = OpenStore::Folder(DirStore::open(workspace.required_folder()?)?);
+            let store = OpenStore::Folder(read_folder(workspace.required_folder()?)?);
             return Ok(Self::list(store, Scope::All, workspace)?);
         };
         match Self::list(OpenStore::Cluster(Arc::clone(cluster)), Scope::All, workspace) {
@@ -124,7 +124,7 @@ impl Session {
 
     /// Opens a folder for a command that only evaluates the policies; see [`DirStore::list_summaries`].
     pub fn open_summaries(workspace: &Workspace) -> Result<Self, CommandError> {
-        let store = DirStore::open(workspace.required_folder()?)?;
+        let store = read_folder(workspace.required_folder()?)?;
         let listing = store.list_summaries()?;
         Ok(Self::new(Some(OpenStore::Folder(store)), listing, Scope::All, workspace))
     }
@@ -413,12 +413,21 @@ fn open_folder(
     match dry_run {
         None => {
             let command = format!("kubectl netenf {command}");
-            Ok(DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?)
+            let store =
+                DirStore::lock(dir, Writer { command: &command, wait: Duration::ZERO, missing })?;
+            StateFiles::refuse_newer(&store)?;
+            Ok(store)
         }
-        Some(DryRun::Client) => Ok(DirStore::open(dir)?),
+        Some(DryRun::Client) => read_folder(dir),
         Some(DryRun::Server) => Err(CommandError::usage("--dry-run=server needs a cluster")
             .with_hint("use --dry-run=client with --dir")),
     }
+}
+
+fn read_folder(dir: &Path) -> Result<DirStore, CommandError> {
+    let store = DirStore::open(dir)?;
+    StateFiles::refuse_newer(&store)?;
+    Ok(store)
 }
 
 /// The number of files or objects that could not be read.

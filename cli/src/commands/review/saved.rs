@@ -39,7 +39,7 @@ impl SavedDecisions {
         let known = read(&path).map_err(|error| {
             CommandError::failed(format!("cannot read the decisions in {}", path.display()))
                 .with_cause(error)
-                .with_hint("remove the file to start without them")
+                .with_hint("use the version of kubectl netenf that wrote the file, or remove it to start without them")
         })?;
         Ok(Self { path, known })
     }

@@ -1,7 +1,6 @@
 //! The stored form of a connection, and its conversion from and to the learner's.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
-use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -9,8 +8,7 @@ use netenf_api::{PeerRef, Protocol};
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::time::{api_time, earlier, later, observation_time};
 use netenf_proposals::render;
-use serde::de::{SeqAccess, Visitor};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 /// Connections between two endpoints on one port.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -47,30 +45,6 @@ pub struct SavedEndpoint {
     /// The labels of its pods, if it has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub labels: Option<BTreeMap<String, String>>,
-}
-
-/// Reads edges, and lets equal endpoints share their memory.
-pub fn read_edges<'de, D: Deserializer<'de>>(edges: D) -> Result<Vec<SavedEdge>, D::Error> {
-    struct EdgesVisitor;
-
-    impl<'de> Visitor<'de> for EdgesVisitor {
-        type Value = Vec<SavedEdge>;
-
-        fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-            formatter.write_str("a sequence")
-        }
-
-        fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Vec<SavedEdge>, A::Error> {
-            let (mut edges, mut known) = (Vec::new(), HashSet::new());
-            while let Some(mut edge) = items.next_element::<SavedEdge>()? {
-                edge.share_endpoints(&mut known);
-                edges.push(edge);
-            }
-            Ok(edges)
-        }
-    }
-
-    edges.deserialize_seq(EdgesVisitor)
 }
 
 // === impl SavedEdge ===

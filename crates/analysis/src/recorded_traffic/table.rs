@@ -8,10 +8,11 @@ use std::sync::Arc;
 
 use foldhash::{HashMap, HashSet};
 use netenf_api::Backend;
+use netenf_learn::Timestamp;
 use netenf_learn::proposal::ObservedEdge;
-use netenf_learn::{PeerType, Timestamp};
 
 use super::gap::{GapCause, TableGap};
+use crate::migrate;
 use quota::{Quota, Quotas};
 use row::Row;
 
@@ -38,7 +39,7 @@ const USUAL_LAG: i64 = 3_600 * SECOND;
 /// The connections of one namespace.
 #[derive(Debug, Clone, PartialEq)]
 pub struct SavedTable {
-    /// The backend for which its rows name their clients. Versions up to 0.4 do not store it.
+    /// The backend for which its rows name their clients.
     backend: Option<Backend>,
     since: Timestamp,
     /// The time of the latest flow.
@@ -89,11 +90,8 @@ impl SavedTable {
             return true;
         }
 
-        // A table without a backend may have rows of both.
         let before = self.rows.len();
-        if backend == Backend::Kubernetes {
-            self.retain(|edge| PeerType::from(&edge.source.peer.kind) != PeerType::ServiceAccount);
-        }
+        self.retain(|edge| migrate::fits_backend(edge, backend));
         self.rows.len() < before
     }
 

@@ -21,6 +21,7 @@ use crate::resource::send;
 
 mod encoding;
 pub(super) mod limit;
+mod migrate;
 
 const RESOURCE: &str = "workloadnetworkpolicyrevisions";
 

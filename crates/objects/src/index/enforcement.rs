@@ -7,7 +7,7 @@ use std::sync::Arc;
 use netenf_api::Backend;
 use netenf_learn::cluster_lookup::AddressMatching;
 use netenf_learn::{ClusterLookup as _, Provider, Workload};
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 
 use super::{Index, NodeAddress, Served};
 use crate::enforcer::{self, DetectedPlugin, Enforcer};
@@ -20,7 +20,6 @@ use crate::plugin::Plugin;
 #[serde(rename_all = "camelCase", default)]
 pub struct Enforcement {
     /// Plugins that enforce NetworkPolicies.
-    #[serde(deserialize_with = "read_enforcing")]
     enforcing: BTreeSet<String>,
     /// Meshes that enforce `AuthorizationPolicies`.
     meshes: BTreeSet<String>,
@@ -192,13 +191,6 @@ impl Index {
             }
         }
     }
-}
-
-/// Reads the stored plugins. Earlier versions listed our node agent, which enforces nothing.
-fn read_enforcing<'de, D: Deserializer<'de>>(stored: D) -> Result<BTreeSet<String>, D::Error> {
-    let mut titles = BTreeSet::<String>::deserialize(stored)?;
-    titles.remove("Network Enforcer");
-    Ok(titles)
 }
 
 #[cfg(test)]

@@ -9,12 +9,12 @@ use netenf_proposals::lifecycle::{NewRevision, Resource, ResourceKey, Revision, 
 
 use super::name::shown;
 use super::write::Plan;
-use super::{DirStore, STATE, name, read, write_target};
+use super::{DirStore, STATE, migrate, name, read, write_target};
 use crate::diagnostic::{Diagnostic, Severity};
 use crate::error::StoreError;
 use crate::store::History;
 
-/// The files are YAML. Up to 0.3.0 they had that ending, so Argo CD and Flux took them for manifests.
+/// The files are YAML. With that ending, Argo CD and Flux would take them for manifests.
 const ENDING: &str = ".revision";
 
 /// Maximum number of revisions per name. The oldest ones are removed.
@@ -124,10 +124,9 @@ fn numbered(
     write_target::check_state_folder(&store.root, &folder)?;
     let mut numbered = Vec::new();
     for name in read::names(&folder)? {
+        let number = name.strip_suffix(ENDING).or_else(|| migrate::revision_number(&name));
         // `u32`, so that the number after the largest one always fits into `u64`.
-        if let Some(Ok(number)) =
-            name.strip_suffix(ENDING).or(name.strip_suffix(".yaml")).map(str::parse::<u32>)
-        {
+        if let Some(Ok(number)) = number.map(str::parse::<u32>) {
             numbered.push((u64::from(number), folder.join(name)));
         }
     }

@@ -1,13 +1,11 @@
 //! The files of the learned state.
 //!
-//! In version 1, `learned.json` holds everything. In version 2 it holds the version and the enforcer,
-//! and the rest is in `learned/NAMESPACE.jsonl`. It is replaced last, so an interrupted migration
-//! leaves version 1, beside parts that are not read.
+//! `learned.json` holds the version of the folder's format and the enforcer. The rest is in
+//! `learned/NAMESPACE.jsonl`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use netenf_analysis::unused::activity;
 use netenf_learn::PeerType;
 use netenf_learn::name::is_namespace_name;
 use netenf_learn::proposal::ObservedEdge;
@@ -17,14 +15,11 @@ use netenf_store::{DirStore, Staging, Store as _, Version};
 use serde::Deserialize;
 use serde_json::json;
 
-use super::{LIMITS, LearnedState, SavedEdge, record};
+use super::{LIMITS, LearnedState, SavedEdge, migrate, record};
 use crate::error::CommandError;
 
 const STATE: &str = "learned";
 const VERSION: u32 = 2;
-
-/// Stands where version 1 has a list, so that its readers fail with this text and see no empty folder.
-const MOVED: &str = "now in the folder learned; upgrade kubectl netenf, and do not use --fresh";
 
 /// Argo CD takes every other JSON file for a manifest.
 const NO_MANIFEST: &str = "+argocd:skip-file-rendering";
@@ -40,29 +35,43 @@ pub(crate) struct StateFiles {
     expected: Option<Version>,
 }
 
-/// What all versions of `learned.json` have in common.
+/// What every `learned.json` has, also that of a later release.
+#[derive(Deserialize)]
+struct Format {
+    #[serde(default = "migrate::first_version")]
+    version: u32,
+}
+
 #[derive(Deserialize)]
 struct Header {
-    version: Option<u32>,
+    #[serde(default = "migrate::first_version")]
+    version: u32,
+    #[serde(default, deserialize_with = "migrate::read_enforcement")]
     enforcement: Option<Enforcement>,
 }
 
 impl StateFiles {
-    /// Reads the state in any version.
+    /// Fails if a later release has written the folder. Other problems are left to [`Self::read`],
+    /// since many commands need no state.
+    pub(crate) fn refuse_newer(store: &DirStore) -> Result<(), CommandError> {
+        let Some(version) = stored_version(store).filter(|version| *version > VERSION) else {
+            return Ok(());
+        };
+        Err(CommandError::failed(format!("{} has the unknown version {version}", location(store)))
+            .with_hint("upgrade kubectl netenf"))
+    }
+
+    /// Reads the state of a folder that [`Self::refuse_newer`] has accepted.
     pub(crate) fn read(store: &DirStore) -> Result<Self, CommandError> {
         let mut files = Self::default();
         if let Some(saved) = store.state(STATE)? {
             let header: Header = parse(store, &saved.text)?;
             (files.enforcement, files.expected) = (header.enforcement, Some(saved.version));
-            match header.version {
-                None => return files.with_first_version(store, parse(store, &saved.text)?),
-                Some(VERSION) => {}
-                Some(other) => {
-                    return Err(CommandError::failed(format!(
-                        "the folder's state has the unknown version {other}"
-                    ))
-                    .with_hint("upgrade kubectl netenf"));
-                }
+            if header.version < VERSION {
+                files.parts = migrate::into_parts(parse(store, &saved.text)?);
+                files.changed =
+                    files.parts.keys().cloned().chain(store.state_parts(STATE)?).collect();
+                return Ok(files);
             }
         }
         for name in store.state_parts(STATE)? {
@@ -85,12 +94,9 @@ impl StateFiles {
         })
     }
 
-    /// Whether the folder has a state of version 1.
+    /// Whether the next write migrates the state.
     pub(crate) fn is_outdated(store: &DirStore) -> bool {
-        let saved = store.state(STATE).ok().flatten();
-        saved.is_some_and(|saved| {
-            parse::<Header>(store, &saved.text).is_ok_and(|header| header.version.is_none())
-        })
+        stored_version(store).is_some_and(|version| version < VERSION)
     }
 
     /// The sum of all parts.
@@ -165,21 +171,9 @@ impl StateFiles {
             })?;
             staging.set_state_part(STATE, name, text)?;
         }
-        let header = json!({"version": VERSION, "edges": MOVED, "enforcement": self.enforcement, "note": NO_MANIFEST});
+        let header = json!({"version": VERSION, "edges": migrate::MOVED, "enforcement": self.enforcement, "note": NO_MANIFEST});
         Ok(staging
             .add_state(STATE, self.expected.as_ref(), |writer| writeln!(writer, "{header:#}"))?)
-    }
-
-    fn with_first_version(
-        mut self,
-        store: &DirStore,
-        mut whole: LearnedState,
-    ) -> Result<Self, CommandError> {
-        let recorded = whole.recorded.iter().copied().collect();
-        whole.active = activity(&whole.edges(), |_| Some(&recorded));
-        self.parts = whole.split();
-        self.changed = self.parts.keys().cloned().chain(store.state_parts(STATE)?).collect();
-        Ok(self)
     }
 
     /// Keeps the connections of other namespaces only if no other part has them, since their preflight needs
@@ -198,8 +192,18 @@ impl StateFiles {
     }
 }
 
+/// `None` without a state, or if it cannot be read.
+fn stored_version(store: &DirStore) -> Option<u32> {
+    let saved = store.state(STATE).ok()??;
+    Some(parse::<Format>(store, &saved.text).ok()?.version)
+}
+
+fn location(store: &DirStore) -> String {
+    format!("{}/.netenf/{STATE}.json", store.folder().display())
+}
+
 fn parse<'a, T: Deserialize<'a>>(store: &DirStore, text: &'a str) -> Result<T, CommandError> {
-    let location = format!("{}/.netenf/{STATE}.json", store.folder().display());
+    let location = location(store);
     for (line, number) in text.lines().zip(1..) {
         record::refuse_conflict(
             &location,

@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use netenf_learn::NodeState;
 use netenf_learn::proposal::{self, ObservedEndpoint, Peer, Reason, Uncovered};
+use serde_json::json;
 
 use super::*;
 
@@ -92,7 +93,7 @@ fn adds_the_counts_of_the_same_entry() {
 fn equal_endpoints_share_their_memory_after_reading() {
     let mut state = LearnedState::default();
     state.add(&result_with(&["a", "b"], 1), &RecordedTime::default());
-    let read: LearnedState = serde_json::from_str(&serde_json::to_string(&state).unwrap()).unwrap();
+    let read = record::read("part", record::write(&state).unwrap().as_bytes()).unwrap();
     assert_eq!(stored(&read), stored(&state));
     assert!(Arc::ptr_eq(&read.edges[0].destination, &read.edges[1].destination));
 }
@@ -159,6 +160,17 @@ fn reads_the_state_of_earlier_and_later_versions() {
 }
 
 #[test]
+fn our_node_agent_is_dropped_from_stored_plugins() {
+    for (stored, expected) in [
+        (json!(["Network Enforcer"]), json!([])),
+        (json!(["Cilium", "Network Enforcer"]), json!(["Cilium"])),
+    ] {
+        let read = migrate::read_enforcement(json!({"enforcing": stored})).unwrap();
+        assert_eq!(json!(read)["enforcing"], expected);
+    }
+}
+
+#[test]
 fn adds_many_entries_to_many() {
     let names: Vec<String> = (0..20_000).map(|number| format!("n{number}")).collect();
     let learned = result_with(&names.iter().map(String::as_str).collect::<Vec<_>>(), 1);
@@ -176,7 +188,7 @@ fn adds_many_entries_to_many() {
 #[test]
 fn limits_denials_by_others() {
     let denial = |number: usize| -> Violation {
-        serde_json::from_value(serde_json::json!({
+        serde_json::from_value(json!({
             "id": format!("d{number}"), "direction": "Egress", "source": {}, "dest": {}, "protocol": "TCP",
             "action": "protect", "reason": "DeniedByPolicy", "count": 2,
             "firstSeen": "2026-09-01T00:00:00Z", "lastSeen": format!("2026-09-01T00:{:02}:{:02}Z", number / 60, number % 60),

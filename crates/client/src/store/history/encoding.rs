@@ -1,7 +1,7 @@
 //! How a `WorkloadNetworkPolicyRevision` holds its object.
 //!
 //! `spec.object` is `{"format": 1, "data": DATA}`, where `DATA` is the object's JSON, compressed
-//! with Zstandard, in Base64. Up to version 0.3 it is the object itself, which is still read.
+//! with Zstandard, in Base64.
 
 use std::io;
 
@@ -10,6 +10,8 @@ use base64::prelude::BASE64_STANDARD;
 use netenf_store::Revision;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
+
+use super::migrate;
 
 const FORMAT: u64 = 1;
 
@@ -54,17 +56,17 @@ pub(super) fn encode(revision: &Revision) -> Value {
     spec
 }
 
-/// The revision in `spec`, whichever version wrote it.
+/// The revision in `spec`.
 pub(super) fn decode(spec: &Value) -> Result<Revision, DecodeError> {
-    let mut spec = spec.clone();
-    if let Some(object) = spec.get_mut("object")
-        && let Some(format) = object.get("format")
-    {
-        if *format != FORMAT {
-            return Err(DecodeError::Format(format.clone()));
-        }
-        let data = BASE64_STANDARD.decode(object["data"].as_str().unwrap_or_default())?;
-        *object = serde_json::from_slice(&zstd::bulk::decompress(&data, MAX_OBJECT_BYTES)?)?;
+    if let Some(plain) = migrate::read_plain(spec) {
+        return Ok(plain?);
     }
+    let mut spec = spec.clone();
+    let object = &mut spec["object"];
+    if object["format"] != FORMAT {
+        return Err(DecodeError::Format(object["format"].take()));
+    }
+    let data = BASE64_STANDARD.decode(object["data"].as_str().unwrap_or_default())?;
+    *object = serde_json::from_slice(&zstd::bulk::decompress(&data, MAX_OBJECT_BYTES)?)?;
     Ok(Revision::deserialize(spec)?)
 }

@@ -1,7 +1,7 @@
 //! Limits the number of revisions in the whole cluster.
 //!
 //! The API server counts them, so a command below the limit lists nothing. Above it, only metadata
-//! is listed, and the histories of older plugins that are about to be shortened. A user who may
+//! is listed, and the histories without hashes that are about to be shortened. A user who may
 //! not delete revisions everywhere keeps each namespace that they change within its share of the
 //! limit.
 
@@ -14,7 +14,7 @@ use netenf_api::GROUP;
 use netenf_api::metadata::{BY_REVIEWER_LABEL, HISTORY_LABEL};
 use netenf_store::Applied;
 
-use super::{RESOURCE, SPEC_LABEL, delete, encoding, hash, list_labelled, spec_hash, warning};
+use super::{RESOURCE, SPEC_LABEL, delete, hash, migrate, warning};
 use crate::connection::Connection;
 use crate::error::ClientError;
 use crate::list::Collection;
@@ -42,7 +42,7 @@ struct Entry {
     name: String,
     number: u64,
     created_at: Option<Time>,
-    /// The hash of its object's spec. Versions up to 0.3 do not record it.
+    /// The hash of its object's spec, if it has that label.
     spec: Option<String>,
     is_by_reviewer: bool,
 }
@@ -152,12 +152,9 @@ fn read_missing_specs(
     if !entries.iter().any(is_missing) {
         return Ok(());
     }
-    let list = list_labelled(connection, (&history.0, &history.1), "read old revisions")?;
+    let mut hashes = migrate::spec_hashes(connection, (&history.0, &history.1))?;
     for entry in entries.iter_mut().filter(|entry| is_missing(entry)) {
-        let mut items = list["items"].as_array().into_iter().flatten();
-        let item = items.find(|item| item["metadata"]["name"] == entry.name);
-        let revision = item.and_then(|item| encoding::decode(&item["spec"]).ok());
-        entry.spec = revision.map(|revision| spec_hash(&revision.object));
+        entry.spec = hashes.remove(&entry.name);
     }
     Ok(())
 }

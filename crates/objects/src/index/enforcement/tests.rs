@@ -46,15 +46,6 @@ fn what_is_stored_decides_like_the_objects(#[case] name: &str) {
     assert!(restored.is_empty());
 }
 
-#[rstest]
-#[case::alone(r#"["Network Enforcer"]"#, "[]")]
-#[case::beside_a_plugin(r#"["Cilium", "Network Enforcer"]"#, r#"["Cilium"]"#)]
-fn our_node_agent_is_dropped_from_stored_plugins(#[case] stored: &str, #[case] expected: &str) {
-    let read: super::Enforcement =
-        serde_json::from_str(&format!(r#"{{"enforcing": {stored}}}"#)).unwrap();
-    assert_eq!(serde_json::to_string(&read.enforcing).unwrap(), expected);
-}
-
 #[test]
 fn present_objects_are_preferred() {
     let earlier = index(&plugin("cilium")).enforcement().unwrap();
