@@ -18,7 +18,6 @@ use netenf_objects::istio::DryRunSupport;
 use netenf_objects::{Index, Plugin};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{companion_refusal, dns_proxy};
-use netenf_proposals::protection::Protection;
 use netenf_reconcile::{self as reconcile, Applications, NodeVersions, Step};
 
 use crate::object_key::ObjectKey;
@@ -211,16 +210,6 @@ impl Enforcement {
             Mode::Monitor => find_missed_pods(&index, &object),
             Mode::Protect => find_stale_rules(&index, &object),
         }
-    }
-
-    /// See [`Protection::missed_workloads`].
-    pub(crate) fn missed_workloads(
-        &self,
-        protection: &Protection<'_>,
-        direction: netenf_api::Direction,
-    ) -> Vec<netenf_learn::Workload> {
-        let index = self.index.read().unwrap_or_else(PoisonError::into_inner);
-        protection.missed_workloads(direction, &index)
     }
 
     /// The current addresses of the API server.

@@ -14,7 +14,6 @@ use netenf_objects::enforcer::ExtendedSupport;
 use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicyKind};
-use netenf_proposals::protection::Protection;
 use netenf_proposals::waiting_counts::{WaitingCounts, key_of_learned};
 use netenf_reconcile::{self as reconcile, LearnedChange, Learning, Step};
 
@@ -52,8 +51,6 @@ struct ClusterState {
     reach: Option<Reach>,
     /// Pods that the policy's selectors miss.
     missed_pods: Vec<String>,
-    /// The workloads that a default-deny does not select.
-    missed_workloads: Vec<learn::Workload>,
     bypassed_by: Option<netenf_policy::PolicyObject>,
     /// The nodes that must acknowledge the policy.
     nodes: Option<reconcile::NodeVersions>,
@@ -182,7 +179,6 @@ impl Reconciler {
                 recent: &recent,
                 enforced: &enforced,
                 unenforced: &unenforced,
-                missed: &cluster.missed_workloads,
             },
             native: cache.native_policy(NativePolicyKind::of(policy.spec.backend), key).as_ref(),
             backend: self.backend,
@@ -204,24 +200,6 @@ impl Reconciler {
         })
     }
 
-    fn missed_workloads(&self, policy: &WorkloadNetworkPolicy) -> Option<Vec<learn::Workload>> {
-        let closing = DefaultDeny::of(policy).filter(|closing| !closing.pods().is_empty())?;
-        let namespace = policy.metadata.namespace.as_ref()?;
-        let without_status = |other: &WorkloadNetworkPolicy| WorkloadNetworkPolicy {
-            metadata: other.metadata.clone(),
-            spec: other.spec.clone(),
-            status: None,
-        };
-        let neighbors: Vec<_> = self
-            .cache
-            .lock()
-            .outlines_in(namespace)
-            .map(|(_, other)| without_status(other))
-            .collect();
-        let protection = Protection::of_policies(neighbors.iter().chain([policy]));
-        Some(self.enforcement.missed_workloads(&protection, closing.direction))
-    }
-
     /// Reads what the index shows. The index is not locked together with the cache.
     fn cluster_state(&self, policy: Option<&WorkloadNetworkPolicy>) -> ClusterState {
         let missed_pods = policy.map(|policy| self.enforcement.missed_pods(policy));
@@ -229,7 +207,6 @@ impl Reconciler {
             || (self.enforcement.enforcer(), None),
             |policy| self.enforcement.of_policy(policy),
         );
-        let missed_workloads = policy.and_then(|policy| self.missed_workloads(policy));
         let bypassed_by = policy.and_then(|policy| self.enforcement.bypassed_by(policy));
         let has_dns_proxy = policy.is_some_and(|policy| self.enforcement.has_dns_proxy(policy));
         let waiting = policy.filter(|_| self.enforcement.waits_for_nodes());
@@ -241,7 +218,6 @@ impl Reconciler {
             has_dns_proxy,
             dry_run: self.enforcement.dry_run_support(),
             missed_pods: missed_pods.unwrap_or_default(),
-            missed_workloads: missed_workloads.unwrap_or_default(),
             api_server: self.enforcement.api_server_addresses(),
             api_server_with_tunnels: self.enforcement.api_server_with_tunnels(),
             extended_support: self.enforcement.extended_support(),

@@ -1,15 +1,14 @@
 //! `status`: shows where each namespace stands, and the counts of everything that was learned.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Mode;
 use netenf_learn::Subjects;
 use netenf_learn::proposal::Funnel;
-use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::text::describe_unexpected_denials;
 use netenf_store::Resource;
-use netenf_workflow::{NamespaceStatus, StoreView as _, missed_workloads};
+use netenf_workflow::{NamespaceStatus, warn_of_missed_workloads};
 use netenf_workspace::Session;
 use netenf_workspace::learned_state::{Dropped, LearnedState, Unassigned};
 use serde::Serialize;
@@ -173,18 +172,9 @@ fn suspensions(session: &Session, namespace: Option<&str>) -> Option<String> {
         .then(|| format!("not enforced until promote --resume: {}", output::list_some(names, 3)))
 }
 
-/// Names the workloads that a default-deny of version 0.3 does not select.
+/// Names the workloads that a default-deny does not select.
 fn open_pods(session: &Session, namespace: Option<&str>) -> Vec<String> {
-    let policies =
-        session.objects().iter().filter_map(|stored| DefaultDeny::of(stored.object.as_policy()?));
-    let mut names: BTreeSet<_> = policies
-        .filter(|closing| !closing.pods().is_empty())
-        .filter_map(|closing| closing.policy.metadata.namespace.as_deref())
-        .collect();
-    names.retain(|name| namespace.is_none_or(|wanted| wanted == *name));
-    let warnings = names
-        .into_iter()
-        .filter_map(|name| missed_workloads(session, name, &[], session.cluster_objects().ok()??));
+    let warnings = warn_of_missed_workloads(session, namespace).into_iter();
     warnings.map(|warning| warning.text(output::place())).collect()
 }
 

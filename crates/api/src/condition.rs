@@ -74,7 +74,7 @@ words! {
         MissedPods = "MissedPods",
         /// Rules miss pods or endpoints that they were written for, or select no pod any more.
         StaleRules = "StaleRules",
-        /// The default-deny does not select some workloads that have no policy.
+        /// A default-deny or a boundary leaves some pods more open than intended.
         OpenPods = "OpenPods",
         /// The rules for the API server were moved to its current addresses.
         ApiServerMoved = "ApiServerMoved",

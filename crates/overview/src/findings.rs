@@ -15,7 +15,6 @@ use crate::rule::WrittenRule;
 use crate::traffic::Traffic;
 
 mod breadth;
-mod default_deny;
 mod denied;
 mod egress;
 mod enforcement;
@@ -55,7 +54,6 @@ pub(crate) fn find<'a>(
     let mut audit = Audit { cluster, traffic, findings, notes, explained, misnumbered };
     unexpected_denials::check(&mut audit);
     enforcement::check(&mut audit);
-    default_deny::check(&mut audit);
     breadth::check(&mut audit);
     selectors::check(&mut audit);
     identities::check(&mut audit);

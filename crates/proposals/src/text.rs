@@ -4,7 +4,6 @@ use netenf_api::{PeerRef, TargetRef};
 
 mod escape;
 mod next_step;
-mod open_pods;
 mod peer_names;
 mod reason;
 mod single_rule;
@@ -16,7 +15,6 @@ pub use crate::suggestion::{Advice, Command, Namespaces, Place, Subcommand, shel
 pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
 pub use netenf_learn::wording::pluralize;
 pub use next_step::{NextStep, label_change};
-pub use open_pods::{advise_on_missed, describe_missed};
 pub use peer_names::{PeerNames, port_text, selector_text};
 pub use reason::{uncovered_reason, violation_reason};
 pub use transports::transports_text;

@@ -1,10 +1,8 @@
 //! Writes the default-deny of a namespace, and says which pods it closes and opens.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_analysis::fit::admits_clients;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::subject;
 use netenf_api::metadata::{
@@ -12,19 +10,20 @@ use netenf_api::metadata::{
 };
 use netenf_api::{Backend, Direction, Mode};
 use netenf_learn::wording::list_some;
-use netenf_learn::{ClusterLookup as _, Workload, cluster_dns};
+use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
-use netenf_policy::{Protocol, Rule, Selector};
+use netenf_policy::Selector;
 use netenf_proposals::advice;
 use netenf_proposals::connection::KeptBlocked;
 pub(crate) use netenf_proposals::default_deny::is_default_deny;
 use netenf_proposals::default_deny::{DefaultDeny, MAX_PARTS, is_for_all_pods, name};
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored, Verb};
-use netenf_proposals::protection::{OpenReason, PodState, Protection, Scope, Scopes};
-use netenf_proposals::text::{self, Advice, Subcommand, advise_on_missed};
+use netenf_proposals::protection::{OpenReason, PodState, Scope, Scopes};
+use netenf_proposals::text::{self, Subcommand};
 
 use crate::boundary;
 use crate::message::{Level, RequestError, UserMessage};
+use crate::migrate;
 use crate::new_policy::{self, DIRECTIONS, Infrastructure};
 use crate::own_policy::pods_of;
 use crate::peer_selector::workload_of;
@@ -128,9 +127,10 @@ pub(crate) fn changed(
 ) -> Vec<Resource> {
     let wanted = |direction| {
         let stored = store.find(&key(namespace, direction)).map(|stored| &stored.object);
-        let mut policy = stored
-            .cloned()
-            .map_or_else(|| new(namespace, backend, direction, infrastructure), for_all_pods);
+        let mut policy = stored.cloned().map_or_else(
+            || new(namespace, backend, direction, infrastructure),
+            migrate::for_all_pods,
+        );
         if policy.mode() == Some(Mode::Monitor) {
             policy = new_policy::in_mode(policy, Mode::Protect);
             policy.set_annotation(SUSPENDED_ANNOTATION, None);
@@ -157,17 +157,6 @@ pub(crate) fn changed(
 /// Lets a default-deny say that a person has chosen the scope `workload` for its direction.
 pub(crate) fn mark_as_chosen(policy: &mut Resource) {
     policy.set_annotation(SCOPE_ANNOTATION, Some(Scope::Workload.name().to_owned()));
-}
-
-/// `object`, which selects every pod if it is a default-deny. Those of version 0.3 do not.
-pub(crate) fn for_all_pods(mut object: Resource) -> Resource {
-    if is_default_deny(&object)
-        && let Resource::Policy(policy) = &mut object
-        && let Some(body) = &mut Arc::make_mut(policy).spec.kubernetes
-    {
-        body.pod_selector = Some(LabelSelector::default());
-    }
-    object
 }
 
 /// Adds the [`changed`] policies to a plan, after those of the workloads.
@@ -290,20 +279,6 @@ pub fn opening_warnings(
     texts.into_iter().map(|text| Level::Warning.message(text)).collect()
 }
 
-/// Names the workloads that the default-deny of a namespace does not select, and what closes them.
-/// `new` are policies that are not stored yet.
-pub fn missed_workloads(
-    store: &impl StoreView,
-    namespace: &str,
-    new: &[Resource],
-    index: &Index,
-) -> Option<Advice> {
-    let protection = Protection::of(namespace, store.objects_in(namespace).chain(new));
-    let missed = DIRECTIONS.map(|direction| protection.missed_workloads(direction, index));
-    let missed: BTreeSet<Workload> = missed.into_iter().flatten().collect();
-    advise_on_missed(&Vec::from_iter(missed))
-}
-
 /// Keeps the workloads open whose policies `plan` turns into proposals, and writes each default-deny
 /// before the other policies.
 pub(crate) fn prepare_opening(store: &impl StoreView, plan: &mut Plan) {
@@ -345,43 +320,6 @@ pub(crate) fn forget_promoted(store: &impl StoreView, plan: &mut Plan) {
             plan.operations.push(stored.replace(closing.with_open_proposals(&open)));
         }
     }
-}
-
-/// Fails if a person has added rules to a default-deny that does not select every pod yet.
-pub(crate) fn refuse_added_rules(
-    store: &impl StoreView,
-    namespace: &str,
-) -> Result<(), RequestError> {
-    for Stored { object, .. } in stored(store, namespace) {
-        let Some((model, _)) = object.translate().filter(|_| !pods_of(object).is_empty()) else {
-            continue;
-        };
-        let lookups: Vec<_> = object
-            .evidence()
-            .iter()
-            .filter_map(|rule| rule.port)
-            .chain([cluster_dns::PORT])
-            .collect();
-        let is_for_lookups = |rule: &Rule| {
-            let allowed = rule.transports(&[]);
-            Protocol::ALL
-                .into_iter()
-                .flat_map(|protocol| allowed.ports(protocol))
-                .cloned()
-                .flatten()
-                .all(|port| lookups.contains(&port))
-        };
-        if admits_clients(&model) || !model.egress.iter().flatten().all(is_for_lookups) {
-            return Err(RequestError::new(
-                format!(
-                    "the rules that were added to the {} would apply to every pod",
-                    object.key()
-                ),
-                "move them to a NetworkPolicy of your own, and repeat the command",
-            ));
-        }
-    }
-    Ok(())
 }
 
 /// A default-deny in monitor mode. It allows only lookups and probes.

@@ -22,6 +22,7 @@ mod identifier;
 mod ignore;
 mod learning;
 mod message;
+mod migrate;
 mod namespace;
 mod new_policy;
 mod own_policy;
@@ -47,12 +48,13 @@ pub use allow::{AllowBy, AllowRequest, NamespaceRule, PeerNamespaces, allow, all
 pub use boundary::expect_admitted_calls;
 pub use confirm::confirm;
 pub use decide::decide;
-pub use default_deny::{missed_workloads, opening_warnings};
+pub use default_deny::opening_warnings;
 pub use demote::{demote, demote_each, isolation_warnings};
 pub use identifier::find_denied_connection;
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
 pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
+pub use migrate::warn_of_missed_workloads;
 pub use namespace::{
     DEFAULT_TRIAL, NamespacePlan, NamespacePlans, NamespaceState, NamespaceStatus, NamespaceStep,
     Namespaces, ReleaseReport, UnnamedServers, allow_future_targets, ask_for_services,

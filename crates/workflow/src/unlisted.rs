@@ -23,6 +23,7 @@ use crate::boundary;
 use crate::changes::Changes;
 use crate::default_deny;
 use crate::message::RequestError;
+use crate::migrate;
 use crate::new_policy::DIRECTIONS;
 use crate::own_policy;
 use crate::store_view::StoreView;
@@ -153,7 +154,7 @@ pub(crate) fn retain_denying(
             if default_deny::is_default_deny(object) && is_listed {
                 return false;
             }
-            let object = &default_deny::for_all_pods(object.clone());
+            let object = &migrate::for_all_pods(object.clone());
             let denied = evaluated.entry(entry.object.clone()).or_insert_with(|| {
                 // A boundary allows the inside only until the policies of the workloads replace it.
                 let mut others = store.objects().to_vec();
@@ -252,7 +253,7 @@ pub(crate) fn denies(
     }
     let transport = render::port_protocol(row.protocol).zip(row.port)?;
     let reach =
-        Reachability::new([&Arc::new(default_deny::for_all_pods(object.clone()).translate()?.0)]);
+        Reachability::new([&Arc::new(migrate::for_all_pods(object.clone()).translate()?.0)]);
     Some(Via::declared(index, CallEnds { clients, servers }, transport, &[]).iter().any(|via| {
         let call = connection::Call { clients, servers, transport, via };
         Route::new(index, None, call).denial(&reach).is_some()

@@ -502,9 +502,7 @@ fn the_default_deny_follows_modes_that_git_changes_and_names_what_it_misses() {
         "new-workloads-egress",
         json!({"kubernetes": {"podSelector": {"matchExpressions": other_than("app", "db")}}}),
     );
-    let missed = "so they are open: shop/deployment/db;";
-    shop.kubectl.wait("an Event names it", |kubectl| kubectl.run("get events").contains(missed));
-    user.expect("status --timeout 1s", 0, missed);
+    user.expect("status --timeout 1s", 0, "so they are open: shop/deployment/db;");
 
     // No controller fills the status of a quota here.
     shop.kubectl.run("create quota few --hard=count/networkpolicies.networking.k8s.io=1");

@@ -149,10 +149,8 @@ fn what_an_older_default_deny_misses_is_named_and_closed_only_after_a_preflight(
             "podSelector: {matchExpressions: [{key: app, operator: NotIn, values: [mailer]}]}";
         environment.write(&file, environment.read(&file).replace("podSelector: {}", old));
     }
-    for command in ["status", "audit --cluster-state state.yaml"] {
-        let text = environment.run_ok(&format!("{command} --dir policies"));
-        assert!(text.contains("they are open: shop/deployment/mailer"), "{text}");
-    }
+    let status = environment.run_ok("status --dir policies");
+    assert!(status.contains("they are open: shop/deployment/mailer"), "{status}");
     assert_eq!(environment.run(super::PROTECT).code, 1);
     assert!(works(&environment, "deploy/mailer", "203.0.113.9:443"));
     environment.run_ok(MONITOR);

@@ -9,8 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::Timestamp;
 use netenf_api::metadata::{REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, REVERTED_ANNOTATION};
 use netenf_api::{Direction, Mode, WorkloadNetworkPolicy};
-use netenf_learn::{ClusterLookup as _, Workload};
-use netenf_objects::{Index, translation};
+use netenf_objects::translation;
 use netenf_policy::{Labels, Selector};
 
 use super::boundary::{self, Boundary};
@@ -235,25 +234,6 @@ impl<'a> Protection<'a> {
         };
         let closed = DIRECTIONS.into_iter().filter(|side| self.scope(*side) == Scope::Workload);
         closed.flat_map(|side| self.left_open(side).into_keys()).any(|name| !is_ignored(&name))
-    }
-
-    /// The workloads that are open because neither the spec of a default-deny nor another policy
-    /// selects them. Version 0.3 wrote such specs.
-    pub fn missed_workloads(&self, direction: Direction, index: &Index) -> Vec<Workload> {
-        let Some(default_deny) = self.side(direction).default_deny else { return Vec::new() };
-        let selected = default_deny.pods();
-        if selected.is_empty() || default_deny.policy.mode_in_force() == Mode::Monitor {
-            return Vec::new();
-        }
-
-        let others = self.selectors(direction).iter().map(|(pods, _)| pods);
-        let selectors: Vec<_> = others.filter(|pods| !pods.is_empty()).chain([&selected]).collect();
-        let namespace =
-            default_deny.policy.metadata.namespace.as_deref().unwrap_or_default().into();
-        let missed = index.workload_labels(&namespace).filter(|(workload, labels)| {
-            !index.is_host_network(workload) && !selectors.iter().any(|pods| pods.matches(labels))
-        });
-        missed.map(|(workload, _)| workload.clone()).collect()
     }
 
     /// The default-denies, in whichever mode.

@@ -7,7 +7,6 @@ use netenf_api::metadata::{
     PART_INFIX, default_deny_of, is_of_boundary, is_of_workload, namespace_policy_of,
 };
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
-use netenf_learn::Workload;
 use netenf_learn::wording::list_some;
 use netenf_objects::translation;
 use netenf_policy::Selector;
@@ -15,7 +14,7 @@ use netenf_proposals::default_deny::{DefaultDeny, MAX_PARTS, pods_of};
 use netenf_proposals::native_policy::{NativePolicy, NativePolicyKind};
 use netenf_proposals::protection::Protection;
 use netenf_proposals::render;
-use netenf_proposals::text::{advise_on_missed, selector_text};
+use netenf_proposals::text::selector_text;
 
 use super::native_policy::write_step;
 use super::{DesiredObject, PolicyState, StoredObject, policy_key};
@@ -37,8 +36,6 @@ pub struct Neighbors<'a> {
     pub unenforced: &'a [&'a WorkloadNetworkPolicy],
     /// The names of the enforced policies whose native policy [is recent](super::is_recent).
     pub recent: &'a [&'a str],
-    /// For a default-deny: the workloads that no policy selects.
-    pub missed: &'a [Workload],
 }
 
 impl<'a> Neighbors<'a> {
@@ -127,11 +124,7 @@ impl PolicyState<'_> {
             list_some(labels, 20)
         );
         let limit = self.part_limit(&wider);
-        let message = if closing.excluded(&open, limit) == open {
-            advise_on_missed(self.neighbors.missed).map(|advice| advice.to_string())
-        } else {
-            Some(wider)
-        };
+        let message = (closing.excluded(&open, limit) != open).then_some(wider);
         (closing.parts(&open, limit), message.map(open_pods))
     }
 

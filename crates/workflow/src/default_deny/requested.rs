@@ -58,7 +58,7 @@ pub(crate) fn plan(
         let own: BTreeMap<_, _> = own.map(|object| (object.key().name, object)).collect();
         let open = |direction| open_workloads(store, &own, direction);
         match require_protected(&traffic.index, &namespace, &own)
-            .and_then(|()| Ok(super::refuse_added_rules(store, &namespace)?))
+            .and_then(|()| Ok(crate::migrate::refuse_added_rules(store, &namespace)?))
         {
             Ok(()) => {
                 let goals = (Backend::Kubernetes, store.protection(&namespace).goals());

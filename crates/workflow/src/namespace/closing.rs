@@ -17,7 +17,7 @@ use crate::own_policy::pods_of;
 use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
 use crate::table::workload_of;
-use crate::{boundary, default_deny};
+use crate::{boundary, default_deny, migrate};
 
 /// The policies that a promotion adds.
 pub(super) struct Closing {
@@ -96,7 +96,7 @@ impl Closing {
                 .collect()
         };
         let default_deny = if closes {
-            default_deny::refuse_added_rules(store, namespace)?;
+            migrate::refuse_added_rules(store, namespace)?;
             default_deny::changed(
                 store,
                 namespace,

@@ -74,10 +74,6 @@ fn without_policy(
     backend: Backend,
     index: &Index,
 ) -> BTreeSet<String> {
-    // The warning about a default-deny of version 0.3 names these.
-    let missed = directions(backend).iter().map(|side| protection.missed_workloads(*side, index));
-    let missed: Vec<_> = missed.flatten().collect();
-
     let (namespace, goals) = (namespace.into(), protection.goals());
     let open = index.workload_labels(&namespace).filter(|(workload, labels)| {
         let lacks_policy = directions(backend).iter().any(|direction| {
@@ -89,7 +85,6 @@ fn without_policy(
             && !workload.is_short_lived()
             && !index.is_host_network(workload)
             && index.pod_group_of(workload).is_none()
-            && !missed.contains(workload)
     });
     open.map(|(workload, _)| qualified_name(workload)).collect()
 }

@@ -18,7 +18,7 @@ use netenf_proposals::text;
 use super::release_report::{ReleaseReport, accept_kinds};
 use super::{NamespacePlan, open_workloads, other_ends, summary};
 use crate::allow::allow_between;
-use crate::default_deny::{self, is_default_deny};
+use crate::default_deny::is_default_deny;
 use crate::message::{Level, RequestError, UserMessage};
 use crate::own_policy::{self, pods_of};
 use crate::peer_selector::is_for;
@@ -80,8 +80,6 @@ pub(super) fn prepare(
     report.has_findings |= closed_ports.is_some() || cut.is_some() || refused.is_some();
     plan.warnings.extend(cut.into_iter().chain(refused));
 
-    let missed = default_deny::missed_workloads(store, &release.namespace, &new, index);
-    plan.warnings.extend(missed.map(|text| Level::Warning.message(text)));
     plan.warnings.extend(open_workloads::warnings(store, &release.namespace, request, &new, index));
     // A Deployment recovers from a failed first connection, and a hook fails the release.
     let has_jobs = release.workloads.keys().any(Workload::is_short_lived);

@@ -218,7 +218,6 @@ impl Surroundings for Cache<'_> {
                 recent: &recent,
                 enforced: &enforced,
                 unenforced: &unenforced,
-                missed: &[],
             },
             native: store.native.get(self.name),
             backend: self.agent.backend,
