@@ -8,6 +8,7 @@ use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
 use netenf_analysis::neighbors::{Contacts, Directory, Neighbors, ViewerCopy, Visible};
+use netenf_analysis::recorded_traffic::DecodeError;
 use netenf_analysis::recorded_traffic::request::Request;
 use netenf_api::connection_table::NEIGHBORS;
 use netenf_api::{ConnectionTable, ConnectionTableSpec};
@@ -176,6 +177,14 @@ impl NeighborWriter {
 
         let written = match stored {
             Some(stored) if stored.spec == spec => return Ok(()),
+            Some(stored) if stored.spec.version > spec.version => {
+                tracing::warn!(
+                    namespace,
+                    error = %DecodeError::Version(stored.spec.version),
+                    "leaving the table of neighbors as it is; upgrade the agent, or delete the table"
+                );
+                return Ok(());
+            }
             Some(stored) => self.writer.replace(&ConnectionTable { spec, ..stored }).await,
             None => {
                 let mut new = ConnectionTable::new(NEIGHBORS, spec);

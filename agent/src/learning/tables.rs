@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use netenf_analysis::recorded_traffic::{GapCause, KnownRows, SavedTable, TableGap, namespaces_of};
+use netenf_analysis::recorded_traffic::{
+    DecodeError, GapCause, KnownRows, SavedTable, TableGap, namespaces_of,
+};
 use netenf_api::connection_table::NAME;
 use netenf_api::{Backend, ConnectionTable, ConnectionTableSpec};
 use netenf_cluster::writer::{Cause, Writer};
@@ -158,7 +160,8 @@ async fn try_write(
 }
 
 /// The stored table with the draft; `None` if only counts would change, and these are not due. A
-/// table that is lost starts again, with a gap until now.
+/// table that is lost starts again, with a gap until now. One of a later release stays as it is, and
+/// the draft is dropped.
 fn merge(
     stored: Option<&ConnectionTable>,
     draft: &TableDraft,
@@ -190,7 +193,18 @@ fn merge(
             }
             (table, None)
         }
-        Some(Err(_)) => (SavedTable::new(now()), Some(GapCause::Damaged)),
+        Some(Err(error @ DecodeError::Version(_))) => {
+            if version != draft.version {
+                tracing::warn!(
+                    namespace = draft.namespace,
+                    %error,
+                    "leaving a connection table as it is; upgrade the agent, or delete the table"
+                );
+            }
+            let known = Arc::default();
+            return (None, WrittenTable { known, version, is_full: false, has_increments: true });
+        }
+        Some(Err(DecodeError::Damaged)) => (SavedTable::new(now()), Some(GapCause::Damaged)),
         None => (SavedTable::new(now()), draft.if_absent.clone()),
     };
     table.set_backend(backend, now());

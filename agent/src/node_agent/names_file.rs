@@ -1,7 +1,7 @@
 //! Keeps the domain names of this node's pods in a file, for the next agent.
 
 use std::fs::{self, File};
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
@@ -14,6 +14,9 @@ const REFRESH_INTERVAL: Duration = Duration::from_mins(1);
 
 /// More than the most names need.
 const MAX_BYTES: u64 = 32 << 20;
+
+/// More than the first line needs.
+const MAX_HEADER_BYTES: u64 = 64;
 
 /// Does nothing without a path.
 pub(super) struct NamesFile {
@@ -47,8 +50,9 @@ impl NamesFile {
             return;
         }
         let mut bytes = Vec::new();
-        if let Err(error) =
-            File::open(path).and_then(|file| file.take(MAX_BYTES).read_to_end(&mut bytes))
+        if let Err(error) = refuse_newer(path)
+            .and_then(|()| File::open(path))
+            .and_then(|file| file.take(MAX_BYTES).read_to_end(&mut bytes))
             && error.kind() != io::ErrorKind::NotFound
         {
             tracing::warn!(%error, ?path, "cannot read the saved names; pods must look them up again");
@@ -77,8 +81,10 @@ impl NamesFile {
     fn save(&mut self, enforcer: &Enforcer) {
         let Some(path) = &self.path else { return };
         let part = path.with_extension(if enforcer.is_replaced() { "last" } else { "part" });
-        let file = File::options().write(true).create(true).truncate(true).mode(0o600).open(&part);
-        let result = file
+        let create =
+            || File::options().write(true).create(true).truncate(true).mode(0o600).open(&part);
+        let result = refuse_newer(path)
+            .and_then(|()| create())
             .and_then(|mut file| file.write_all(enforcer.saved_names().as_bytes()))
             .and_then(|()| fs::rename(&part, path));
         if let (Err(error), false) = (&result, self.has_failed) {
@@ -87,6 +93,16 @@ impl NamesFile {
         (self.has_failed, self.saved, self.restored) =
             (result.is_err(), Instant::now(), modified(path));
     }
+}
+
+/// Fails if a later release has written the file in another format.
+fn refuse_newer(path: &Path) -> io::Result<()> {
+    let first_line = |file: File| BufReader::new(file.take(MAX_HEADER_BYTES)).lines().next()?.ok();
+    let header = File::open(path).ok().and_then(first_line);
+    let Some(version) = header.as_deref().and_then(Names::newer_version) else { return Ok(()) };
+    Err(io::Error::other(format!(
+        "it has the unknown version {version}; upgrade the node agent, or delete the file"
+    )))
 }
 
 fn modified(path: &Path) -> Option<SystemTime> {

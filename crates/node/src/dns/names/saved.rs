@@ -12,6 +12,13 @@ use super::{Entry, LIFETIME, MAX_NAMES, Names, is_valid, make_room};
 const HEADER: &str = "netenf-names 1\n";
 
 impl Names {
+    /// The version in the first line of a saved text, if a later release has written it.
+    pub fn newer_version(first_line: &str) -> Option<u32> {
+        let (name, current) = HEADER.trim_end().split_once(' ')?;
+        let version: u32 = first_line.strip_prefix(name)?.trim().parse().ok()?;
+        (version > current.parse().ok()?).then_some(version)
+    }
+
     /// The text for [`Self::restore`].
     pub(crate) fn to_text(&self) -> String {
         let mut text = HEADER.to_owned();

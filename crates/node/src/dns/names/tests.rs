@@ -101,6 +101,14 @@ fn saved_names_are_restored_and_damaged_ones_are_counted(
     assert_eq!(is_named(&names, day(1)), is_restored);
 }
 
+#[rstest]
+#[case("netenf-names 1", None)]
+#[case("netenf-names 2", Some(2))]
+#[case("damaged", None)]
+fn a_newer_header_is_not_taken_for_damage(#[case] line: &str, #[case] expected: Option<u32>) {
+    assert_eq!(Names::newer_version(line), expected);
+}
+
 proptest! {
     #![proptest_config(Config { cases: 2_000, rng_seed: RngSeed::Fixed(1), ..Config::default() })]
 
