@@ -13,7 +13,7 @@ PURE := netenf-policy netenf-api netenf-learn netenf-objects netenf-proposals ne
 LOCAL_CLUSTER := $${CARGO_TARGET_DIR:-target}/debug/local-cluster
 BENCH := $${CARGO_TARGET_DIR:-target}/debug/xtask bench
 
-RELEASE ?= 937b6311
+RELEASE ?= 8bb0f1ed
 
 HOST = $(shell rustc --print host-tuple)
 CA_BUNDLE ?= $(firstword $(wildcard /etc/pki/tls/certs/ca-bundle.crt) /etc/ssl/certs/ca-certificates.crt)
@@ -189,7 +189,7 @@ test-upgrade: deps ## The node agent of RELEASE, built from the history, with to
 	release=$$(tests/compat/build-release.sh $(RELEASE) netenf-agent); \
 	  $(CARGO) build --locked $(ALL) --bins --test kernel; \
 	  CI=1 NETENF_TEST_RELEASE=$$release $(CARGO) test --locked $(ALL) --bins --test kernel -- --include-ignored \
-	    reporting:: $(if $(wildcard tests/compat/$(RELEASE)/enforcer),upgrade::open_connections takeover::each)
+	    reporting:: upgrade::open_connections takeover::each
 
 test-image: deps image ## The tests of the Helm chart and the local cluster with the image of a release; not part of `make test-all`
 	$(CARGO) build --locked $(ALL) --bins --test chart

@@ -157,7 +157,7 @@ build_tests() {
   if has unit cli extra; then step build build --bins --tests; fi
   if has schemas; then targets+=(--test=schemas); fi
   if has interop; then targets+=(--test={interop,collector}); fi
-  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e,conformance} --example='program-*'); fi
+  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e,conformance}); fi
   if ((${#targets[@]} > 0)); then step "build suites" build --bins "${targets[@]}"; fi
 }
 

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use rstest::rstest;
+use netenf_testkit::compatibility::LAST_RELEASE;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
@@ -124,21 +124,13 @@ fn objects_survive_an_upgrade_an_uninstall_and_a_new_install() {
 }
 
 /// An upgrade that changes an immutable field, such as the selector of the node agents, fails.
-#[rstest]
-#[case::without_tokens("42a0bf9a", false)]
-#[case::with_tokens("02cbc483", true)]
-#[case::with_saved_names("4e282a9f", true)]
-#[case::without_tables("66b274b9", true)]
-#[case::latest("937b6311", true)]
-fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
-    #[case] release: &str,
-    #[case] has_tokens: bool,
-) {
+#[test]
+fn a_released_chart_is_upgraded_with_its_objects_and_certificates() {
     let cluster = Cluster::start();
     let values = "controller.provider.name=node controller.replicas=2";
-    cluster.install_from(&released_chart(release), values).unwrap();
-    let files =
-        ["objects", "revisions"].map(|name| format!("tests/compat/{release}/cluster/{name}.yaml"));
+    cluster.install_from(&released_chart(), values).unwrap();
+    let files = ["objects", "revisions"]
+        .map(|name| format!("tests/compat/{LAST_RELEASE}/cluster/{name}.yaml"));
     let before = create_objects(&cluster, &[&files[0], &files[1]], 19);
     let kept = || {
         let keys = "secrets --field-selector=type=kubernetes.io/tls -o=jsonpath={..data}";
@@ -156,16 +148,14 @@ fn a_released_chart_is_upgraded_with_its_objects_and_certificates(
     assert_eq!(controller["spec"]["replicas"], 2);
 
     let has = |flag| cluster.kubectl("get -n=netenf configmaps,deployments -o=json").contains(flag);
-    assert_eq!([has("node-agent-account"), has("token-optional-until")], [true, !has_tokens]);
+    assert_eq!([has("node-agent-account"), has("token-optional-until")], [true, false]);
     cluster.install(&format!("{values} nodeAgent.requireToken=false")).unwrap();
     assert!(!has("node-agent-account"));
 }
 
-#[rstest]
-fn all_values_of_a_released_chart_are_accepted(
-    #[values("42a0bf9a", "02cbc483", "4e282a9f", "66b274b9", "937b6311")] release: &str,
-) {
-    let chart = released_chart(release);
+#[test]
+fn all_values_of_a_released_chart_are_accepted() {
+    let chart = released_chart();
     let mut show = Command::new(&*helm::HELM);
     let defaults = run(show.args(["show", "values", &chart]).current_dir(repository())).unwrap();
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -219,12 +209,6 @@ fn assert_current_definitions(cluster: &Cluster) {
     }
 }
 
-fn released_chart(release: &str) -> String {
-    let version = match release {
-        "937b6311" => "0.4.0",
-        "66b274b9" => "0.3.0",
-        "4e282a9f" => "0.2.0",
-        _ => "0.1.0",
-    };
-    format!("tests/compat/{release}/network-enforcer-{version}.tgz")
+fn released_chart() -> String {
+    format!("tests/compat/{LAST_RELEASE}/chart.tgz")
 }

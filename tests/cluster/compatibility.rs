@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use netenf_testkit::compatibility::{missing_values, recorded};
+use netenf_testkit::compatibility::{LAST_RELEASE, missing_values, recorded};
 use netenf_testkit::control_plane::{Client, ControlPlane, Options};
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::agent::{Agent, account};
+use crate::agent::account;
 use crate::feed::Feed;
 use crate::kubectl::Kubectl;
 use crate::repository;
@@ -16,7 +16,7 @@ use crate::repository;
 mod companion;
 mod manifests;
 mod namespace;
-mod programs;
+mod newer;
 mod record;
 mod revisions;
 mod table;
@@ -73,10 +73,15 @@ enum Setup {
 }
 
 #[rstest]
-fn the_agent_continues_after_a_release(
-    #[values("8909e62", "42a0bf9a", "02cbc483", "4e282a9f", "66b274b9", "937b6311")] release: &str,
-    #[values(Setup::NewCluster, Setup::Update)] setup: Setup,
-) {
+#[case("8909e62", Setup::NewCluster)]
+#[case("42a0bf9a", Setup::NewCluster)]
+#[case("02cbc483", Setup::NewCluster)]
+#[case("4e282a9f", Setup::NewCluster)]
+#[case("66b274b9", Setup::NewCluster)]
+#[case("937b6311", Setup::NewCluster)]
+#[case("8bb0f1ed", Setup::NewCluster)]
+#[case(LAST_RELEASE, Setup::Update)]
+fn the_agent_continues_after_a_release(#[case] release: &str, #[case] setup: Setup) {
     let (definitions, rights) = match setup {
         Setup::NewCluster => (repository().join("crds"), repository().join("agent/rbac.yaml")),
         Setup::Update => {
@@ -114,7 +119,7 @@ fn the_agent_continues_after_a_release(
     feed.connect("shop/cache > shop/queue:5672");
     shop.wait("the agent learns", |it| it.get("wnpp/deployment-queue-ingress").is_some());
     assert_eq!(agent.metric("flows_before_resume"), Some(1), "the time in the Lease is used");
-    assert_eq!(warnings(&agent), [""; 0]);
+    assert_eq!(agent.warnings(), [""; 0]);
     agent.stop();
     expect_changes(&mut objects);
     let mut found = changes(admin, &objects, &VARIABLE_FIELDS);
@@ -140,7 +145,7 @@ fn the_agent_continues_after_a_release(
         ports(it, &format!("wnpp/{PROMETHEUS}"), "egress")
             == [53, 53, 8008, 9090, 9090, 9100, 9121, 9187, 9189]
     });
-    assert_eq!(warnings(&agent), [""; 0]);
+    assert_eq!(agent.warnings(), [""; 0]);
 }
 
 /// Whether the change is only that flows were read again, and so counted twice.
@@ -153,13 +158,6 @@ fn is_counted_again(change: &str) -> bool {
     };
     let is_of_flows = change.contains(".count: ") || change.contains(".violationCount: ");
     is_of_flows && (expected..=2 * expected).contains(&found)
-}
-
-/// The warnings of the agent, except that it has no right to write tables.
-fn warnings(agent: &Agent) -> Vec<String> {
-    let mut warnings = agent.warnings();
-    warnings.retain(|line| !line.contains("cannot write connection tables"));
-    warnings
 }
 
 /// Changes the objects as today's agent does after the flows of the test.

@@ -64,25 +64,16 @@ pub fn kubernetes_minor_version() -> u32 {
 /// If the program is missing.
 #[must_use]
 pub fn workspace_program(name: &str) -> PathBuf {
-    match std::env::var_os(PROGRAMS_VARIABLE) {
-        Some(folder) => Path::new(&folder).join(name),
-        None => built_program(name, &format!("cargo build -p {name}")),
+    if let Some(folder) = std::env::var_os(PROGRAMS_VARIABLE) {
+        return Path::new(&folder).join(name);
     }
-}
-
-/// The path of an example of this workspace. `cargo test` builds those of the tested crate.
-///
-/// # Panics
-/// If the program is missing.
-#[must_use]
-pub fn example_program(name: &str) -> PathBuf {
-    built_program(&format!("examples/{name}"), &format!("cargo build --example {name}"))
-}
-
-fn built_program(path: &str, command: &str) -> PathBuf {
     let test = std::env::current_exe().expect("a running program has a path");
-    let built = find_above(&test, path);
-    assert!(built.is_some(), "{path} not found above {}; run `{command}`", test.display());
+    let built = find_above(&test, name);
+    assert!(
+        built.is_some(),
+        "{name} not found above {}; run `cargo build -p {name}`",
+        test.display()
+    );
     built.unwrap_or_default()
 }
 

@@ -4,6 +4,9 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 
+/// The last release. Its chart is upgraded, and its node agents work with today's programs.
+pub const LAST_RELEASE: &str = "8bb0f1ed";
+
 /// The checkout of a release with its programs, in a folder that is named like its commit.
 pub struct Release {
     /// The root folder.
@@ -48,11 +51,7 @@ fn compare(path: &str, old: &Value, new: &Value, ignored: &[&str], found: &mut V
                 compare(&format!("{path}.{key}"), value, &new[key.as_str()], ignored, found);
             }
         }
-        // SARIF lists all checks of the audit, and a release may add some.
-        (Value::Array(old), Value::Array(new))
-            if old.len() == new.len()
-                || (path.ends_with(".driver.rules") && old.len() < new.len()) =>
-        {
+        (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
             for (index, (old, new)) in old.iter().zip(new).enumerate() {
                 compare(&format!("{path}[{index}]"), old, new, ignored, found);
             }

@@ -36,7 +36,7 @@ fn record_a_release() {
 
 #[rstest]
 fn the_agent_keeps_a_released_companion_until_the_policy_is_demoted(
-    #[values("02cbc483", "4e282a9f", "66b274b9", "937b6311")] release: &str,
+    #[values("02cbc483", "4e282a9f", "66b274b9", "937b6311", "8bb0f1ed")] release: &str,
 ) {
     let plane = plane_with_cilium();
     let shop = Kubectl::in_new_namespace(plane.admin(), "shop");

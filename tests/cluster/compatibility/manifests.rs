@@ -92,7 +92,9 @@ fn record_a_release() {
 }
 
 #[rstest]
-fn the_annotations_of_released_manifests_keep_their_meaning(#[values("937b6311")] release: &str) {
+fn the_annotations_of_released_manifests_keep_their_meaning(
+    #[values("937b6311", "8bb0f1ed")] release: &str,
+) {
     let plane = plane();
     let admin = plane.admin();
     let shop = create_shop(admin);

@@ -5,7 +5,7 @@ use std::process::Command;
 
 use netenf_testkit::background::Background;
 use netenf_testkit::command::run;
-use netenf_testkit::compatibility::{Release, recorded};
+use netenf_testkit::compatibility::{LAST_RELEASE, Release, recorded};
 use netenf_testkit::control_plane::Client;
 use rstest::rstest;
 use serde_json::{Value, json};
@@ -67,14 +67,15 @@ fn record_a_release() {
 
 #[rstest]
 fn a_protected_namespace_keeps_its_decisions_and_ids_with_released_roles(
-    #[values("66b274b9", "937b6311")] release: &str,
+    #[values("66b274b9", "937b6311", "8bb0f1ed")] release: &str,
 ) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
     let shop = Kubectl::in_new_namespace(admin, "shop");
-    let file = |name| recorded(release).join("cluster").join(name).display().to_string();
+    let file = |release, name| recorded(release).join("cluster").join(name).display().to_string();
     for name in ["rbac.yaml", "user-roles.yaml"] {
-        admin.kubectl(&["apply", "--server-side", "--force-conflicts", "-f", &file(name)]).unwrap();
+        let roles = file(LAST_RELEASE, name);
+        admin.kubectl(&["apply", "--server-side", "--force-conflicts", "-f", &roles]).unwrap();
     }
     let user = plane.user("dev", None).unwrap();
     grant_roles(&shop, &user);
@@ -97,7 +98,7 @@ fn a_protected_namespace_keeps_its_decisions_and_ids_with_released_roles(
     let is_listed =
         ["allowed", "blocked", "needed", "unwanted"].map(|name| listed.contains(id(name)));
     assert_eq!(is_listed, [false, false, true, true], "{listed}");
-    let check = format!("check --expect {}", file("expect.yaml"));
+    let check = format!("check --expect {}", file(release, "expect.yaml"));
     Background::start(plugin(&check)).ends(1, &["new-workloads-egress"]);
     run(&mut plugin(&format!("allow {}", id("needed")))).unwrap();
     run(&mut plugin(&format!("ack {} --reason unwanted", id("unwanted")))).unwrap();

@@ -21,7 +21,7 @@ pub(super) const EXPIRED: &str = "deployment-db-ingress";
 
 #[rstest]
 fn time_limits_hold_and_revisions_can_be_restored(
-    #[values("42a0bf9a", "02cbc483", "4e282a9f", "66b274b9", "937b6311")] release: &str,
+    #[values("42a0bf9a", "02cbc483", "4e282a9f", "66b274b9", "937b6311", "8bb0f1ed")] release: &str,
 ) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
@@ -59,6 +59,6 @@ fn time_limits_hold_and_revisions_can_be_restored(
     let history = run(&mut plugin(&format!("history {WAITING} -o json"))).unwrap();
     let mixed: Value = history.parse().unwrap();
     let items = mixed["items"].as_array().unwrap();
-    assert_eq!(items[0], new["items"][0], "plain revisions are listed beside compressed ones");
+    assert_eq!(items[0], new["items"][0], "released revisions are listed beside new ones");
     assert_eq!(items.last().unwrap()["revision"]["verb"], "rollback");
 }

@@ -59,7 +59,7 @@ fn record_a_release() {
 }
 
 #[rstest]
-fn a_released_table_keeps_its_rows_and_gaps(#[values("937b6311")] release: &str) {
+fn a_released_table_keeps_its_rows_and_gaps(#[values("937b6311", "8bb0f1ed")] release: &str) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
     let shop = create_shop(admin);

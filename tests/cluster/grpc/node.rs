@@ -18,6 +18,7 @@ use tonic::{Status, Streaming};
 
 use super::{Agent, TIMEOUT, client, demo_cluster, wait_for};
 
+mod released;
 mod tls;
 mod token;
 

@@ -100,6 +100,11 @@ fn an_unreadable_revision_is_named(
     let [table, errors] =
         [output.stdout, output.stderr].map(|text| String::from_utf8(text).unwrap());
     assert!(table.contains("demote") && errors.contains(message), "{table}{errors}");
+
+    let unreadable = kubectl.get(&format!("wnpr/{NAME}-1"));
+    kubectl.apply(&policy(NAME, "protect"));
+    user.run(&format!("{DEMOTE} {NAME}"));
+    assert_eq!(kubectl.get(&format!("wnpr/{NAME}-1")), unreadable);
 }
 
 /// Gives the policy two more revisions: one as kubectl applied it, and one in monitor mode.

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use netenf_testkit::binary::workspace_program;
-use netenf_testkit::compatibility::{Release, recorded};
+use netenf_testkit::compatibility::{LAST_RELEASE, Release, recorded};
 use rstest::rstest;
 use rustix::process::Signal;
 use tokio::runtime::Runtime;
@@ -58,7 +58,7 @@ fn record_a_release_with_names() {
 
 #[rstest]
 fn recorded_names_count_without_another_lookup(
-    #[values("4e282a9f", "66b274b9", "937b6311")] release: &str,
+    #[values("4e282a9f", "66b274b9", "937b6311", "8bb0f1ed")] release: &str,
 ) {
     let Some(cluster) = Cluster::create() else { return };
     let saved = fs::read_to_string(recorded(release).join("enforcer/names")).unwrap();
@@ -74,6 +74,28 @@ fn recorded_names_count_without_another_lookup(
     assert_eq!(agent.metric("damaged_names_total"), 0);
 }
 
+#[test]
+fn the_names_of_a_later_release_are_neither_read_nor_replaced() {
+    let Some(cluster) = Cluster::create() else { return };
+    let Node { web, dns, .. } = &cluster.node;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("names");
+    let newer = "netenf-names 2\nshop/web 192.0.2.2 4000000000 u.test\n";
+    fs::write(&file, newer).unwrap();
+
+    let agent = cluster.start_agent(&allow_name(&cluster, folder.path()));
+    assert!(!agent.allows(web, "192.0.2.2:443"));
+    exchange(&web.udp(0), "10.96.0.10:53", &dns.udp(5353), &answer(b'u'));
+    agent.process.expect("cannot save the names");
+    agent.process.expect("it has the unknown version 2");
+    assert_eq!(fs::read_to_string(&file).unwrap(), newer);
+
+    fs::remove_file(&file).unwrap();
+    wait("the name is saved", || {
+        fs::read_to_string(&file).is_ok_and(|text| text.contains("u.test"))
+    });
+}
+
 /// Lets `web` reach only `u.test`. Returns the flags of an agent that keeps its names in `folder`.
 fn allow_name(cluster: &Cluster, folder: &Path) -> String {
     let policy = fs::read_to_string(recorded("02cbc483").join("enforcer/exported.yaml")).unwrap();
@@ -81,14 +103,12 @@ fn allow_name(cluster: &Cluster, folder: &Path) -> String {
     format!("--dns-servers=10.96.0.10 --names-file={}/names", folder.display())
 }
 
-#[rstest]
-fn recorded_rules_are_replaced_with_their_known_tuples(
-    #[values("02cbc483", "4e282a9f", "66b274b9", "937b6311")] release: &str,
-) {
+#[test]
+fn recorded_rules_are_replaced_with_their_known_tuples() {
     let Some(cluster) = Cluster::create() else { return };
     let Node { host, web, .. } = &cluster.node;
     // `nft` prints the target NFQUEUE in a form that it cannot load on every kernel.
-    let rules = recorded(release).join("enforcer/rules.nft");
+    let rules = recorded(LAST_RELEASE).join("enforcer/rules.nft");
     host.shell(&format!("grep -vi queue '{}' | nft -f -", rules.display()));
     assert!(host.shell(LIST_RULES).contains("10.244.0.2 . 10.244.0.3 . tcp . 8080"));
 
