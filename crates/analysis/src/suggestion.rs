@@ -9,7 +9,7 @@ pub fn similar_names<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> 
     let mut near: Vec<(usize, &str)> = names
         .filter_map(|name| {
             let is_part = !wanted.is_empty() && name.contains(wanted) || last(name) == own;
-            let distance = if is_part { 0 } else { distance(wanted, name) };
+            let distance = if is_part { 0 } else { strsim::levenshtein(wanted, name) };
             (distance <= limit).then_some((distance, name))
         })
         .collect();
@@ -17,22 +17,6 @@ pub fn similar_names<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> 
     near.dedup();
     near.truncate(3);
     near.into_iter().map(|(_, name)| name).collect()
-}
-
-/// The Levenshtein distance.
-fn distance(one: &str, other: &str) -> usize {
-    let other: Vec<char> = other.chars().collect();
-    let mut row: Vec<usize> = (0..=other.len()).collect();
-    for (position, own) in one.chars().enumerate() {
-        let mut diagonal = row[0];
-        row[0] = position + 1;
-        for column in 1..row.len() {
-            let changed = diagonal + usize::from(other[column - 1] != own);
-            diagonal = row[column];
-            row[column] = changed.min(row[column] + 1).min(row[column - 1] + 1);
-        }
-    }
-    row[other.len()]
 }
 
 #[cfg(test)]
@@ -48,6 +32,5 @@ mod tests {
         assert_eq!(of("web"), ["shop/deployment/web"]);
         assert_eq!(of("nothing-like-it"), [] as [&str; 0]);
         assert_eq!(of("shop/deployment/nothere"), [] as [&str; 0]);
-        assert_eq!(distance("kitten", "sitting"), 3);
     }
 }
