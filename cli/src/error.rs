@@ -45,6 +45,7 @@ fn recording_hint(content: &Content, forced: Option<&Format>) -> &'static str {
         Content::CsvHeader => {
             "write a row for each connection below the header time,client,server,port,protocol"
         }
+        Content::CarriageReturns => "save the file with the line ends LF or CRLF",
         Content::SourceText(_) => "record again as JSON",
         Content::Empty
         | Content::Binary(_)

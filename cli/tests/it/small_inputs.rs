@@ -165,3 +165,64 @@ fn answers(
     );
     assert!(format!("{}{}", run.stderr, run.stdout).contains(note), "{run}");
 }
+
+/// Readable files beside it must not hide it.
+#[rstest]
+#[case::flows("flows.jsonl", "bad.jsonl", "learn --input-file bad.jsonl", 3)]
+#[case::more_flows(
+    "flows.jsonl",
+    "bad.jsonl",
+    "learn --input-file flows.jsonl --input-file bad.jsonl",
+    0
+)]
+#[case::strict(
+    "flows.jsonl",
+    "bad.jsonl",
+    "learn --input-file flows.jsonl --input-file bad.jsonl --strict",
+    3
+)]
+#[case::manifests("state.yaml", "bad.yaml", "derive -f bad.yaml --enforcer other", 3)]
+#[case::folder_of_manifests(
+    "state.yaml",
+    "manifests/bad.yaml",
+    "derive -f manifests --enforcer other",
+    1
+)]
+#[case::repository("state.yaml", "manifests/bad.yaml", "audit -f manifests --fail-on high", 3)]
+#[case::policy_folder("state.yaml", "manifests/bad.yaml", "get --dir manifests", 0)]
+fn utf16_without_a_mark_gets_the_error_of_the_parser_with_its_name_and_line(
+    #[case] original: &str,
+    #[case] name: &str,
+    #[case] command: &str,
+    #[case] code: i32,
+    #[values(u16::to_le_bytes, u16::to_be_bytes)] to_bytes: fn(u16) -> [u8; 2],
+) {
+    let environment = Environment::new();
+    environment.write("manifests/good.yaml", environment.read("state.yaml"));
+    // With the letter, the bytes are no valid UTF-8 either.
+    let text = environment.read(original).replacen("shop", "shöp", 1);
+    environment.write(name, text.encode_utf16().flat_map(to_bytes).collect::<Vec<u8>>());
+
+    let run = environment.run(command);
+
+    assert_eq!(run.code, code, "{run}");
+    let place = regex_lite::Regex::new(&format!(r"{name}(:|.* line )\d")).unwrap();
+    assert!(place.is_match(&run.to_string()), "{run}");
+}
+
+#[rstest]
+#[case::flows("flows.jsonl", "learn --input-file bad")]
+#[case::manifests("state.yaml", "derive -f bad --enforcer other")]
+fn lines_that_end_with_a_carriage_return_are_not_skipped_silently(
+    #[case] original: &str,
+    #[case] command: &str,
+) {
+    let environment = Environment::new();
+    let text = format!("# saved on an old Mac\n{0}\n---\n{0}", environment.read(original));
+    environment.write("bad", text.replace('\n', "\r"));
+
+    let run = environment.run(command);
+
+    assert_eq!(run.code, 3, "{run}");
+    assert!(run.stderr.contains("end with CR alone"), "{run}");
+}

@@ -20,6 +20,8 @@ pub enum Content {
     Empty,
     /// Data that is not UTF-8 text, with its likely type.
     Binary(&'static str),
+    /// Text in which a carriage return alone ends each line.
+    CarriageReturns,
     /// A web page.
     Html,
     /// A Kubernetes object of this kind, as JSON or YAML.
@@ -65,6 +67,7 @@ impl Content {
         let text = text.trim_start_matches(['\u{feff}', ' ', '\t', '\r', '\n']);
         match text.as_bytes() {
             [] => Self::Empty,
+            _ if text.trim_end().contains('\r') && !text.contains('\n') => Self::CarriageReturns,
             [b'[', ..] if text[1..].trim_start().starts_with(['{', '[', ']']) => Self::JsonArray,
             [b'{', ..] => Self::of_object(text),
             [b'<', ..] => Self::Html,
@@ -79,6 +82,7 @@ impl Content {
             Self::KubernetesObject(_) | Self::KubectlTable => true,
             Self::Binary(_) => memmem::find(sample, b"{\"").is_none(),
             Self::Empty
+            | Self::CarriageReturns
             | Self::Html
             | Self::CsvHeader
             | Self::Yaml
@@ -142,6 +146,7 @@ impl fmt::Display for Content {
             Self::Binary(description) | Self::SourceText(description) => {
                 formatter.write_str(description)
             }
+            Self::CarriageReturns => formatter.write_str("several lines that end with CR alone"),
             Self::Html => formatter.write_str("HTML or XML"),
             Self::KubernetesObject(kind) => {
                 write!(formatter, "a Kubernetes object (kind: {kind})")

@@ -1,8 +1,7 @@
-//! Opens files as people save them: compressed, in UTF-16, with a byte-order mark or colours.
+//! Opens files as people save them: compressed, or with a byte-order mark for UTF-8 or UTF-16.
 //!
 //! The beginning of the data decides, never the name of the file.
 
-mod cleanup;
 mod decode;
 mod source;
 

@@ -6,6 +6,7 @@ use super::Content;
 #[case::empty("", "an empty text")]
 #[case::blank(" \n\r\n", "an empty text")]
 #[case::byte_order_mark_only("\u{feff}", "an empty text")]
+#[case::carriage_returns("{}\r{}\r", "several lines that end with CR alone")]
 #[case::array("[\n  {\"a\": 1}", "a JSON array")]
 #[case::empty_array("[]", "a JSON array")]
 #[case::object(

@@ -12,6 +12,9 @@ const BUFFER_SIZE: usize = 256 << 10;
 /// The most bytes that [`LineReader::peek`] waits for.
 const MAX_PEEK: usize = 64 << 10;
 
+/// The first read of an input returns only the bytes that may be a byte-order mark.
+const MARK_LENGTH: usize = 3;
+
 /// The next part of a stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Frame {
@@ -100,7 +103,8 @@ impl LineReader {
         loop {
             let unread = &self.buffer[self.unread.clone()];
             let blank = unread.len() - unread.trim_ascii_start().len();
-            let has_line = memchr::memchr(b'\n', &unread[blank..]).is_some();
+            let has_line =
+                unread.len() > MARK_LENGTH && memchr::memchr(b'\n', &unread[blank..]).is_some();
             if has_line || unread.len() >= MAX_PEEK || !self.fill()? {
                 return Ok(&self.buffer[self.unread.clone()]);
             }

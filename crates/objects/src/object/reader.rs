@@ -310,7 +310,9 @@ impl Part {
 
     /// Whether it has no data: only blank lines, comments and directives.
     fn is_blank(&self) -> bool {
-        let mut lines = self.text.split(|byte| *byte == b'\n').map(<[u8]>::trim_ascii);
+        // In YAML, a carriage return alone also ends a comment.
+        let mut lines =
+            self.text.split(|byte| matches!(byte, b'\n' | b'\r')).map(<[u8]>::trim_ascii);
         lines.all(|line| line.is_empty() || line.starts_with(b"#") || line.starts_with(b"%"))
     }
 }

@@ -308,7 +308,7 @@ fn folder(path: &Path) -> &Path {
 
 /// Checks that the file did not change since it was read: an editor does not take the lock.
 fn check_unchanged(write: &Staged) -> Result<(), StoreError> {
-    let content = read::optional(&write.target)?.map(read::decoded);
+    let content = read::optional(&write.target)?.as_deref().map(read::decoded);
     if content.as_deref().map(read::version) == write.before {
         Ok(())
     } else {

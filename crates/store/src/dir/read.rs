@@ -1,6 +1,5 @@
 //! Reads files safely: pipes and devices are not opened, and sizes are limited.
 
-use std::borrow::Cow;
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Read};
 use std::path::Path;
@@ -42,7 +41,7 @@ pub(super) fn text(path: &Path) -> Result<Option<String>, Box<Diagnostic>> {
     }
     let mut bytes = Vec::with_capacity(usize::try_from(metadata.len()).unwrap_or_default() + 1);
     file.take(MAX_FILE + 1).read_to_end(&mut bytes).map_err(io)?;
-    bytes = decoded(bytes);
+    bytes = decoded(&bytes);
     if !mentions_ours(&bytes) {
         return check_foreign(path, &bytes).map_or(Ok(None), Err);
     }
@@ -57,20 +56,25 @@ pub(super) fn text(path: &Path) -> Result<Option<String>, Box<Diagnostic>> {
 }
 
 /// The text of a file in UTF-16, which editors on Windows save, as UTF-8; other bytes unchanged.
-pub(super) fn decoded(bytes: Vec<u8>) -> Vec<u8> {
-    match netenf_input::to_utf8(&bytes) {
-        Cow::Owned(text) => text,
-        Cow::Borrowed(_) => bytes,
-    }
+pub(super) fn decoded(bytes: &[u8]) -> Vec<u8> {
+    let mut text = Vec::with_capacity(bytes.len());
+    // Reading from memory does not fail.
+    drop(netenf_input::to_utf8(bytes).read_to_end(&mut text));
+    text
 }
 
 /// Checks a file without our objects. Returns a warning if it is not valid YAML: it may have been
 /// meant to contain an object.
 fn check_foreign(path: &Path, bytes: &[u8]) -> Option<Box<Diagnostic>> {
-    // A template, such as one of Helm, is not YAML yet.
-    let is_checked = |text: &&str| text.len() <= MAX_FOREIGN && !text.contains("{{");
-    let text = std::str::from_utf8(bytes).ok().filter(is_checked)?;
-    let (line, cause) = syntax_error(text)?;
+    let text = String::from_utf8_lossy(bytes);
+    // A template, such as one of Helm, is not YAML yet. A null byte shows that the search for our
+    // objects could not read the file, however large it is.
+    let is_checked = text.len() <= MAX_FOREIGN && !text.contains("{{");
+    if !is_checked && !text.contains('\0') {
+        return None;
+    }
+
+    let (line, cause) = syntax_error(&text)?;
     let next_step = "correct it if it should contain an object; otherwise ignore this";
     let diagnostic = diagnostic(path, Some(line), format!("is not valid YAML: {cause}"), next_step);
     Some(Box::new(Diagnostic { severity: Severity::Warning, ..*diagnostic }))

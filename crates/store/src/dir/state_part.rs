@@ -47,8 +47,12 @@ impl DirStore {
     ) -> Result<Option<FileWrite>, StoreError> {
         let path = self.part_path(state, part)?;
         let target = write_target::for_state(self, &path)?;
-        let write =
-            FileWrite { before: read::optional(&path)?.map(read::decoded), path, target, after };
+        let write = FileWrite {
+            before: read::optional(&path)?.as_deref().map(read::decoded),
+            path,
+            target,
+            after,
+        };
         write.check_size(read::MAX_STATE)?;
         Ok(write.is_change().then_some(write))
     }

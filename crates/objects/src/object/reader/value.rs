@@ -120,7 +120,12 @@ pub(super) fn parse_yaml(text: &[u8]) -> Result<Value, ParseError> {
     })?;
     super::from_yaml(text).map_err(|error| ParseError {
         line: error.location().map_or(1, |location| usize::try_from(location.line()).unwrap_or(1)),
-        message: DefaultMessageFormatter.format_message(error.without_snippet()).into_owned(),
+        // Documents are split at line feeds, so the library's error would not name the cause.
+        message: if text.trim_end().contains('\r') && !text.contains('\n') {
+            "the lines end with CR alone; save the file with LF or CRLF".to_owned()
+        } else {
+            DefaultMessageFormatter.format_message(error.without_snippet()).into_owned()
+        },
     })
 }
 
