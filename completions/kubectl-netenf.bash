@@ -1690,7 +1690,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__check)
-            opts="-f -k -o -n -A -s -v -h --from --to --all --expect --dry-run --filename --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --from-cluster --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --from --to --all --expect --filename --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --from-cluster --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5621,7 +5621,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__learn)
-            opts="-k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --from-cluster --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-peers --max-ports --ambient-probe-prefix --since --until --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-k -w -o -n -A -s -v -h --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --backend --ignore-labels --selector-labels --from-cluster --watch --for --exclude-namespace --exclude-workload --subjects --external --peer-scope --max-peers --max-ports --ambient-probe-prefix --since --until --fresh --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -5685,10 +5685,6 @@ _kubectl__netenf() {
                     ;;
                 --backend)
                     COMPREPLY=($(compgen -W "kubernetes istio" -- "${cur}"))
-                    return 0
-                    ;;
-                --compat)
-                    COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
                     return 0
                     ;;
                 --ignore-labels)
@@ -8360,7 +8356,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__version)
-            opts="-o -n -A -s -v -h --agent --client --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-o -n -A -s -v -h --agent --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8557,7 +8553,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__violations)
-            opts="-l -k -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --backend --compat --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -k -w -o -n -A -s -v -h --selector --direction --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --backend --ignore-labels --selector-labels --since --from --to --acknowledged --exit-code --watch --watch-only --no-headers --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -8633,10 +8629,6 @@ _kubectl__netenf() {
                     ;;
                 --backend)
                     COMPREPLY=($(compgen -W "kubernetes istio" -- "${cur}"))
-                    return 0
-                    ;;
-                --compat)
-                    COMPREPLY=($(compgen -W "none aws-vpc-cni kube-router kindnet" -- "${cur}"))
                     return 0
                     ;;
                 --ignore-labels)

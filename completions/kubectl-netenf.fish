@@ -297,10 +297,6 @@ other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l compat -d 'Network plugin to adapt the rules to; found in --cluster-state by default' -r -f -a "none\t'Rules as Kubernetes defines them'
-aws-vpc-cni\t'Also checks the port of the service, before address translation'
-kube-router\t'Denies connections from the pod\'s own node'
-kindnet\t'Denies connections from the pod\'s own node'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l ignore-labels -d 'More labels to leave out of selectors because they change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l selector-labels -d 'Labels to keep in selectors although they seem to change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand learn" -l for -d 'Follow the cluster for a time, such as 10m, then print the summary' -r
@@ -1205,10 +1201,6 @@ other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l backend -d 'Backend that enforces the policies; chosen from the recording\'s provider by default' -r -f -a "kubernetes\t'Kubernetes NetworkPolicy'
 istio\t'Istio AuthorizationPolicy'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l compat -d 'Network plugin to adapt the rules to; found in --cluster-state by default' -r -f -a "none\t'Rules as Kubernetes defines them'
-aws-vpc-cni\t'Also checks the port of the service, before address translation'
-kube-router\t'Denies connections from the pod\'s own node'
-kindnet\t'Denies connections from the pod\'s own node'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l ignore-labels -d 'More labels to leave out of selectors because they change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l selector-labels -d 'Labels to keep in selectors although they seem to change; a key may end with *' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l since -d 'Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)' -r
@@ -1639,7 +1631,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l all -d 'List allowed and denied connections between workloads, as test cases for a cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l dry-run -d 'With --all, only list the cases; this is also the default, as no packet is ever sent'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand check" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
@@ -2105,7 +2096,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l agent -d 'Also print the version of the agent in the cluster'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l client
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand version" -s h -l help -d 'Print help (see more with \'--help\')'

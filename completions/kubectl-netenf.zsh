@@ -239,10 +239,6 @@ plain\:"Any other source, as JSON Lines or CSV"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
-'--compat=[Network plugin to adapt the rules to; found in --cluster-state by default]:PLUGIN:((none\:"Rules as Kubernetes defines them"
-aws-vpc-cni\:"Also checks the port of the service, before address translation"
-kube-router\:"Denies connections from the pod'\''s own node"
-kindnet\:"Denies connections from the pod'\''s own node"))' \
 '*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
 '*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '(--input-file)--for=[Follow the cluster for a time, such as 10m, then print the summary]:DURATION:_default' \
@@ -1125,10 +1121,6 @@ plain\:"Any other source, as JSON Lines or CSV"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--backend=[Backend that enforces the policies; chosen from the recording'\''s provider by default]:BACKEND:((kubernetes\:"Kubernetes NetworkPolicy"
 istio\:"Istio AuthorizationPolicy"))' \
-'--compat=[Network plugin to adapt the rules to; found in --cluster-state by default]:PLUGIN:((none\:"Rules as Kubernetes defines them"
-aws-vpc-cni\:"Also checks the port of the service, before address translation"
-kube-router\:"Denies connections from the pod'\''s own node"
-kindnet\:"Denies connections from the pod'\''s own node"))' \
 '*--ignore-labels=[More labels to leave out of selectors because they change; a key may end with *]:KEY,...:_default' \
 '*--selector-labels=[Labels to keep in selectors although they seem to change; a key may end with *]:KEY,...:_default' \
 '--since=[Only violations since a time (RFC 3339) or within an age (5m, 2h, 3d)]:TIME:_default' \
@@ -1551,7 +1543,6 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--from --to)--all[List allowed and denied connections between workloads, as test cases for a cluster]' \
-'--dry-run[With --all, only list the cases; this is also the default, as no packet is ever sent]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
@@ -2056,7 +2047,6 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--agent[Also print the version of the agent in the cluster]' \
-'(--agent)--client[]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \

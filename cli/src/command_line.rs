@@ -1,6 +1,6 @@
 //! The whole command line: the global flags and one command.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsString;
 use std::fmt::Write as _;
 
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
@@ -135,7 +135,6 @@ pub(crate) fn normalize_arguments(args: impl Iterator<Item = OsString>) -> Vec<O
         *flag = "version".into();
     }
     rewrite_export_form(&mut args);
-    rewrite_draft_file(&mut args);
     rewrite_negated_filters(args)
 }
 
@@ -145,25 +144,6 @@ fn position_before(args: &[OsString], verb: &str) -> Option<usize> {
         pair[1] == verb
             && ["-n", "--namespace", "--context", "--dir"].iter().all(|flag| pair[0] != *flag)
     })
-}
-
-/// Accepts `diff -f FILE` for `--draft`, as kubectl does. With a folder, `-f` means `--base`.
-fn rewrite_draft_file(args: &mut [OsString]) {
-    let has_other_mode =
-        args.iter().any(|flag| flag == "--connectivity" || flag == "--against-traffic");
-    let Some(start) = position_before(args, "diff").filter(|_| !has_other_mode) else { return };
-    let is_file =
-        |path: &OsStr| path == "-" || std::fs::metadata(path).is_ok_and(|file| !file.is_dir());
-    for at in start..args.len() {
-        let joined = args[at].to_str().and_then(|flag| flag.strip_prefix("--filename="));
-        if let Some(path) = joined.filter(|path| is_file(path.as_ref())) {
-            args[at] = format!("--draft={path}").into();
-        } else if (args[at] == "-f" || args[at] == "--filename")
-            && args.get(at + 1).is_some_and(|path| is_file(path))
-        {
-            args[at] = "--draft".into();
-        }
-    }
 }
 
 /// Accepts `export --as native|wnp` for `--form`. Any other value of `--as` is a user.

@@ -97,7 +97,7 @@ fn the_plugin_refuses_an_older_agent() {
         "spec": {"holderIdentity": "old", "leaseDurationSeconds": 600, "renewTime": format!("{:.6}", k8s_openapi::jiff::Timestamp::now())},
     }));
 
-    let protect = format!("promote {NAME} -n shop --protect --accept window,quiet,traffic,dns");
+    let protect = format!("promote {NAME} -n shop --protect --accept window,new-rules,traffic,dns");
     Background::start(plane.admin().plugin(&protect)).ends(3, &["agent is too old"]);
     assert_eq!(kubectl.get(POLICY).unwrap()["spec"]["mode"], "monitor");
 }

@@ -83,7 +83,9 @@ fn learns(plugin: &Plugin<'_>, live: &Namespace<'_>) {
     watch.expect("deployment-web-egress proposed: 2 rules");
     watch.expect("deployment-cache-ingress");
     assert!(watch.stop(Signal::INT).contains("3 proposals"));
-    plugin.start("status -n live --check").ends(0, &["netenf/one", "learned     2", "flows yes"]);
+    plugin
+        .start("status -n live --exit-code")
+        .ends(0, &["netenf/one", "learned     2", "flows yes"]);
     let status: Value = serde_json::from_str(&plugin.output("status -A -o json")).unwrap();
     assert_eq!((&status["received"], &status["problems"]), (&json!(2), &json!([])));
     plugin.start("version --agent").ends(0, &[concat!("agent ", env!("CARGO_PKG_VERSION"))]);
@@ -124,7 +126,7 @@ fn follows(plugin: &Plugin<'_>, live: &Namespace<'_>) {
     plugin.start("flows -f --until 1h").ends(0, &["no recent flow"]);
     plugin.start(&format!("flows -f {RECORDING}")).ends(2, &["--input-file"]);
     live.kubectl.wait("the loss is counted", |_| plugin.output("status").contains("lost        7"));
-    plugin.start("status --check").ends(1, &["lost by the sources: 7"]);
+    plugin.start("status --exit-code").ends(1, &["lost by the sources: 7"]);
 }
 
 fn ends_when_the_pipe_is_closed(plugin: &Plugin<'_>, live: &Namespace<'_>) {
@@ -167,7 +169,7 @@ fn matches_the_recording(plugin: &Plugin<'_>, live: &Namespace<'_>) {
 
 fn explains_the_lease(plugin: &Plugin<'_>) {
     let kubectl = Kubectl::new(plugin.client, "netenf");
-    plugin.start("status --check").ends(1, &["scaled to 0", "-n netenf"]);
+    plugin.start("status --exit-code").ends(1, &["scaled to 0", "-n netenf"]);
     let lease = |time: &str| {
         let details = json!({"pod": "two", "version": "99.0.0"}).to_string();
         json!({

@@ -82,7 +82,7 @@ fn allows_only_the_shown_rule_and_protects_and_demotes() {
 
     tmux.press_until("2", "6379/TCP");
     tmux.press_until("p p", "checks to accept");
-    tmux.press_until("dns,quiet,window Enter", "to confirm");
+    tmux.press_until("dns,new-rules,window Enter", "to confirm");
     tmux.press_until("web Enter", "Promote to protect: done");
     assert!(shop.kubectl.get(NATIVE).is_some());
     tmux.await_text("egress  protect");

@@ -40,7 +40,8 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
     });
     run(&mut user.plugin(&format!("allow {} --name", id.unwrap()))).unwrap();
     run(&mut user.plugin(&format!("promote {POLICY}"))).unwrap();
-    run(&mut user.plugin(&format!("promote {POLICY} --protect --accept=window,quiet"))).unwrap();
+    run(&mut user.plugin(&format!("promote {POLICY} --protect --accept=window,new-rules")))
+        .unwrap();
     let spec = get("wnp")["spec"].to_string();
     assert!(spec.contains("api.example.test") && !spec.contains("ipBlock"), "{spec}");
     user.connect("guest", API, "20s").unwrap();
@@ -70,7 +71,7 @@ pub(crate) fn fail_a_trial(user: &User, client: &str, address: &str) {
     user.kubectl(&format!("delete pod --selector=app={client}")).unwrap();
     user.0.await_workloads("default").unwrap();
     let violations = Background::start(user.plugin("violations --watch"));
-    let accepted = "--accept=window,quiet,traffic --accept-uncovered=all";
+    let accepted = "--accept=window,new-rules,traffic --deny-uncovered=all";
     Background::start(
         user.plugin(&format!("promote {policy} --protect {accepted} --revert-after=1h")),
     )

@@ -31,7 +31,7 @@ fn each_step_needs_its_role_and_protection_ends_without_a_confirmation() {
     run_from("promoter", "promote deployment/web", "promoted (monitor)");
     run_from("promoter", "demote deployment/web", "demoted (proposal)");
 
-    let protect = format!("promote {POLICY} --protect --accept window,quiet --revert-after");
+    let protect = format!("promote {POLICY} --protect --accept window,new-rules --revert-after");
     run_from("promoter", &format!("{protect} 1h"), "promoted (protect)");
     wait("guest is blocked", || !shop.connects("guest", "db:8080"));
     run_from("promoter", "check --from deployment/web --to deployment/db:8080", POLICY);

@@ -43,19 +43,7 @@ pub(crate) fn explain_error(mut error: clap::Error) -> clap::Error {
         return with_hints(&error, &format!("there is no command {verb}"), hints);
     }
 
-    // For `diff`, `-f` stands for `--base` or `--draft`.
     let argument = text(ContextKind::InvalidArg);
-    let flags = argument.clone() + &text(ContextKind::PriorArg);
-    let bases = flags.matches("--base <DIR>").count();
-    if bases == 2 || (bases == 1 && flags.contains("--draft")) {
-        let hint = if bases == 2 {
-            "to compare two versions of manifests, run kubectl netenf audit -f NEW --base OLD"
-        } else {
-            "to try a draft on manifests, give them with --cluster-state; to compare two versions, run kubectl netenf audit -f NEW --base OLD"
-        };
-        return with_hints(&error, "diff takes only one of --base, -f and a draft", &[hint]);
-    }
-
     let usage = text(ContextKind::Usage);
     let is_for =
         |verbs: &[&str]| verbs.iter().any(|verb| usage.contains(&format!("netenf {verb} ")));
@@ -63,6 +51,8 @@ pub(crate) fn explain_error(mut error: clap::Error) -> clap::Error {
     let is_word = is_unknown && !argument.starts_with('-');
     let tip = if is_unknown && argument == "-f" && is_for(&["learn", "violations"]) {
         "give recorded flows with --input-file, and the cluster's objects with --cluster-state"
+    } else if is_unknown && argument == "-f" && is_for(&["diff"]) {
+        "give a draft with --draft, or an older folder with --base; to compare two versions of manifests, use audit -f NEW --base OLD"
     } else if is_word && is_for(&["audit", "map", "derive", "apply"]) {
         "give manifests with -f PATH, a chart with --chart PATH --release NAME, or a namespace with -n NAME"
     } else if is_word && is_for(&["check"]) {

@@ -77,7 +77,6 @@ enum FailOn {
 enum Format {
     Text,
     Json,
-    #[value(alias = "md")]
     Markdown,
     Sarif,
 }

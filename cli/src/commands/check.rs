@@ -69,9 +69,6 @@ pub(crate) struct Args {
     /// File with the connections that must be allowed and denied; - is standard input
     #[arg(long, value_name = "FILE", conflicts_with_all = ["from", "to", "all"])]
     expect: Option<PathBuf>,
-    /// With --all, only list the cases; this is also the default, as no packet is ever sent
-    #[arg(long, requires = "all", hide = true)]
-    dry_run: bool,
     #[command(flatten)]
     input: PolicyInput,
     /// Lay the files over the objects of the kubeconfig's cluster, which show the pods that they lack

@@ -134,9 +134,9 @@ enum Form {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Tool {
-    #[value(name = "argo-cd", alias = "argocd", help = "Sync waves, and copies for PreSync hooks")]
+    #[value(name = "argo-cd", help = "Sync waves, and copies for PreSync hooks")]
     ArgoCd,
-    #[value(alias = "flux", help = "Copies for pre-install and pre-upgrade hooks, also in Flux")]
+    #[value(help = "Copies for pre-install and pre-upgrade hooks, also in Flux")]
     Helm,
 }
 

@@ -67,8 +67,8 @@ pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
     /// Older folder to compare with the one of --dir
-    #[arg(long = "base", short_alias = 'f', alias = "filename", value_name = "DIR")]
-    filename: Option<PathBuf>,
+    #[arg(long, value_name = "DIR")]
+    base: Option<PathBuf>,
     /// List recorded connections that the selected objects would deny if they protected
     #[arg(long, group = "evaluation")]
     against_traffic: bool,
@@ -92,7 +92,6 @@ pub(crate) struct Args {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Format {
     Text,
-    #[value(alias = "md")]
     Markdown,
     Json,
     Dot,
@@ -107,13 +106,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.connectivity {
         return args.compare_connectivity(global);
     }
-    if args.against_traffic && args.filename.is_some() {
-        return Err(CommandError::usage("--against-traffic takes no --base or -f").with_hint(
+    if args.against_traffic && args.base.is_some() {
+        return Err(CommandError::usage("--against-traffic takes no --base").with_hint(
             "try a policy with --draft, or give the cluster's objects with --cluster-state",
         ));
     }
-    let is_summary =
-        args.output == Format::Text && args.filename.is_none() && !args.against_traffic;
+    let is_summary = args.output == Format::Text && args.base.is_none() && !args.against_traffic;
     let namespace = args.selection.namespace().ok().flatten().filter(|_| is_summary);
     let global =
         &namespace.map_or_else(|| global.clone(), |name| global.in_namespace(name)).with_store()?;
@@ -135,7 +133,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
 impl Args {
     /// Prints the rules that differ between two folders, or between proposals and policies.
     fn compare_rules(&self, global: &GlobalArgs, session: &Session) -> Result<Exit, CommandError> {
-        let older = match &self.filename {
+        let older = match &self.base {
             Some(dir) => list_older(dir)?,
             None => Listing::default(),
         };
@@ -144,7 +142,7 @@ impl Args {
         let found = std::mem::take(&mut search.objects);
         let native = self.native_files(global)?;
         let is_empty = found.is_empty() && native.iter().all(NativeFiles::is_empty);
-        let pairs = if self.filename.is_some() {
+        let pairs = if self.base.is_some() {
             let is_current = |stored: &&Stored| current.iter().any(|one| ptr::eq(one, *stored));
             let (current, older): (Vec<&Stored>, Vec<&Stored>) =
                 found.into_iter().partition(is_current);
@@ -185,7 +183,7 @@ impl Args {
 
     /// The older and the newer folder, unless the command compares only some workloads.
     fn whole_folders<'a>(&'a self, global: &'a GlobalArgs) -> Option<(&'a Path, &'a Path)> {
-        self.filename.as_deref().zip(global.folder()).filter(|_| !self.selection.is_given())
+        self.base.as_deref().zip(global.folder()).filter(|_| !self.selection.is_given())
     }
 
     /// The native policies of `derive` in the older and in the newer folder.
@@ -247,7 +245,7 @@ impl Args {
             return Ok(is_different);
         }
         let compared: Vec<(&Pair<'_>, Vec<Line>)> =
-            pairs.iter().map(|pair| (pair, pair.lines(self.filename.is_some()))).collect();
+            pairs.iter().map(|pair| (pair, pair.lines(self.base.is_some()))).collect();
         let text = match self.output {
             Format::Text => format::text(&compared),
             Format::Markdown => format::markdown(&compared),

@@ -9,7 +9,7 @@ use netenf_analysis::connection::lookup;
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::metadata::is_of_workload;
-use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
+use netenf_api::{Mode, WorkloadNetworkPolicy};
 use netenf_learn::ClusterLookup as _;
 use netenf_loader::Overlays;
 use netenf_objects::Index;
@@ -87,7 +87,7 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 
   # Print WorkloadNetworkPolicies, which the agent enforces
   kubectl netenf export --form wnp --dir policies")]
-#[command(mut_args = |flag| form::with_lone_release(StateArgs::with_filename(flag)))]
+#[command(mut_args = |flag| form::with_lone_release(StateArgs::with_short_flag(flag)))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
@@ -167,7 +167,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let index = args.select_and_check(&session, global, &mut selected)?;
     let (mut files, mut added) = (Vec::new(), Vec::new());
     let mut sources = Vec::new();
-    let mut skipped = Vec::new();
+    let mut skipped = 0;
     let mut target = portable::Target::new(&args.portable, &index, args.has_objects(global));
     let selectors = args.selector_form();
     // A default-deny or a boundary that is applied first blocks what the other policies will allow.
@@ -205,7 +205,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 || !selected.iter().any(|own| goals().includes(&own.object))
         };
         if files.len() + added.len() + sources.len() == count && is_meant() {
-            skipped.push(&stored.object);
+            skipped += 1;
         }
     }
     if args.form != Form::Wnp && args.into.is_none() {
@@ -219,10 +219,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             policies.filter(|policy| policy.spec.mode == Mode::Protect),
         )?;
     }
-    if !skipped.is_empty() {
+    if skipped > 0 {
         report(&format!(
             "not exported, as not in protect mode: {}; --assume-protect also exports these",
-            pluralize(skipped.len(), "object")
+            pluralize(skipped, "object")
         ));
     }
     let scope = args.removal_scope(global, &selected, &target.mapping);
@@ -233,7 +233,6 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         (Some(path), _) => into::update(path, &added)?,
         (None, Some(path)) => folder::update(path, &files, &scope)?,
         (None, None) => {
-            report_earlier_dry_runs(&skipped);
             print(&files.iter().map(|file| file.text.as_str()).collect::<Vec<_>>().join("---\n"))?;
         }
     }
@@ -555,26 +554,6 @@ fn print_dns_proxy(global: &GlobalArgs, state: &StateArgs) -> Result<Exit, Comma
     }
     print(&output::yaml_value(&policy)?)?;
     Ok(Exit::Done)
-}
-
-/// Reports how to delete the dry runs that earlier versions printed for Istio policies in monitor
-/// mode. In a folder, their files are removed and reported.
-fn report_earlier_dry_runs(skipped: &[&Resource]) {
-    let mut names: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    let monitoring = skipped.iter().filter(|object| match object.backend() {
-        Backend::Istio => object.as_policy().is_some(),
-        Backend::Kubernetes => false,
-    });
-    for key in monitoring.map(|object| object.key()) {
-        names.entry(key.namespace).or_default().push(key.name);
-    }
-    for (namespace, names) in names {
-        report(&escaped(&format!(
-            "if you applied a dry run that an earlier version exported, delete it, since Istio may enforce it: \
-             kubectl delete -n {namespace} --ignore-not-found authorizationpolicy {}",
-            names.join(" ")
-        )));
-    }
 }
 
 /// Fails if an Istio policy would deny traffic of other namespaces.

@@ -58,7 +58,7 @@ pub(crate) struct Args {
     #[command(flatten)]
     input: FlowInput,
     /// Print the last 20 flows, and new ones as they happen; with --group, count until Ctrl-C
-    #[arg(short, long, short_alias = 'w', alias = "watch", conflicts_with = "files")]
+    #[arg(short, long, conflicts_with = "files")]
     follow: bool,
     #[command(flatten)]
     state: StateArgs,

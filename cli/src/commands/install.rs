@@ -77,8 +77,8 @@ pub(crate) struct Args {
     #[arg(long)]
     sockets: bool,
     /// File with values of the chart (repeatable)
-    #[arg(long = "values", short_alias = 'f', alias = "filename", value_name = "FILE")]
-    filename: Vec<PathBuf>,
+    #[arg(long, value_name = "FILE")]
+    values: Vec<PathBuf>,
     /// Value of the chart, as for helm (repeatable)
     #[arg(long, value_name = "KEY=VALUE")]
     set: Vec<String>,
@@ -158,7 +158,7 @@ impl Args {
     /// What a new release has instead of the chart's defaults. The collector would need cert-manager.
     fn first_values(&self) -> Result<Value, CommandError> {
         let has_image = self.image.is_some() || DEFAULT_IMAGE.is_some();
-        if !has_image && self.filename.is_empty() && self.set.is_empty() {
+        if !has_image && self.values.is_empty() && self.set.is_empty() {
             return Err(CommandError::usage(
                 "no image of the agent is given, and this plugin was built without one",
             )
@@ -224,7 +224,7 @@ impl Args {
         .map(str::to_owned)
         .to_vec();
         arguments.push(format!("--namespace={}", release.namespace));
-        let files = [folder.join("defaults.json")].into_iter().chain(self.filename.clone());
+        let files = [folder.join("defaults.json")].into_iter().chain(self.values.clone());
         arguments.extend(files.map(|path| format!("--values={}", path.display())));
         let image = self.image.iter().flat_map(|image| image_values(image));
         arguments.extend(

@@ -89,8 +89,8 @@ pub(crate) struct Args {
     #[arg(long, value_enum, default_value_t = PeerScopeName::Workload, value_name = "SCOPE")]
     peer_scope: PeerScopeName,
     /// Maximum number of peers in a proposal
-    #[arg(long = "max-peers", alias = "max-rules", default_value_t = Limits::default().peers, value_name = "N")]
-    max_rules: usize,
+    #[arg(long, default_value_t = Limits::default().peers, value_name = "N")]
+    max_peers: usize,
     /// Maximum number of ports per peer
     #[arg(long, default_value_t = Limits::default().ports, value_name = "N")]
     max_ports: usize,
@@ -117,7 +117,7 @@ pub(crate) struct Args {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum SubjectsName {
-    #[value(alias = "workloads", help = "Deployment, StatefulSet and DaemonSet")]
+    #[value(help = "Deployment, StatefulSet and DaemonSet")]
     Standard,
     #[value(
         help = "Also Job, CronJob, Pod, and any other kind that controls pods, such as Rollout"
@@ -334,7 +334,7 @@ impl Args {
     }
 
     fn limits(&self) -> Limits {
-        Limits { peers: self.max_rules, ports: self.max_ports, ..Limits::default() }
+        Limits { peers: self.max_peers, ports: self.max_ports, ..Limits::default() }
     }
 
     /// Fails if the recording has no flows of a workload that the user named.

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::Mode;
 use netenf_proposals::lifecycle::DenyAll;
@@ -104,12 +104,7 @@ pub(crate) struct Args {
     #[arg(long, requires = "protect")]
     all_checks: bool,
     /// Uncovered connections to keep blocked: their IDs, or all
-    #[arg(
-        long = "deny-uncovered",
-        alias = "accept-uncovered",
-        value_name = "ID",
-        value_delimiter = ','
-    )]
+    #[arg(long = "deny-uncovered", value_name = "ID", value_delimiter = ',')]
     accept_uncovered: Vec<String>,
     /// Protect even without any rule, which denies everything
     #[arg(long, requires = "protect")]
@@ -142,7 +137,7 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
     resume: bool,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
-    #[arg(long = "output-dir", alias = "gitops", value_name = "DIR")]
+    #[arg(long = "output-dir", value_name = "DIR")]
     pub(super) gitops: Option<PathBuf>,
     /// Do not ask for confirmation
     #[arg(short, long)]
@@ -264,10 +259,9 @@ pub(super) fn require_agent(
 }
 
 pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
-    let value = |check: CheckName| PossibleValue::new(check.label()).alias(check.as_str());
-    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(value)).try_map(|name| {
+    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(CheckName::label)).try_map(|name| {
         let mut checks = CheckName::ACCEPTED_BY_NAME.into_iter();
-        checks.find(|check| check.label() == name || check.as_str() == name).ok_or("not a check")
+        checks.find(|check| check.label() == name).ok_or("not a check")
     })
 }
 

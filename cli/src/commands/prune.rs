@@ -32,7 +32,7 @@ use crate::wiring::selection::Selection;
 
   # Remove the unused rules of all namespaces
   kubectl netenf prune --all -A --dir policies --cluster-state state.yaml")]
-#[command(mut_args = StateArgs::with_filename)]
+#[command(mut_args = StateArgs::with_short_flag)]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,

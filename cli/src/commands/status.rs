@@ -48,7 +48,7 @@ const SHOWN: usize = 20;
 pub(crate) struct Args {
     /// Exit with 1 if nothing was learned or a policy is suspended, or after unexpected denials, errors, losses, missing nodes
     /// or exceeded limits; on a cluster also if the agent or its source is down, silent or of another version
-    #[arg(long = "exit-code", alias = "check")]
+    #[arg(long = "exit-code")]
     check: bool,
     /// Output: json or a template
     #[arg(short, long, value_enum, value_name = "FORMAT")]

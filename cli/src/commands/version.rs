@@ -25,9 +25,6 @@ pub(crate) struct Args {
     /// Also print the version of the agent in the cluster
     #[arg(long)]
     agent: bool,
-    // The default, as kubectl spells it.
-    #[arg(long, hide = true, conflicts_with = "agent")]
-    client: bool,
     /// Output: json
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<output::JsonFormat>,

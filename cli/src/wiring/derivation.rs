@@ -46,10 +46,10 @@ pub(crate) struct DeriveArgs {
     #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
     default_deny: DefaultDeny,
     /// Who may connect to a port of a Service for which no client is declared
-    #[arg(long, alias = "permissiveness", value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
+    #[arg(long, value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
     unknown_clients: UnknownClients,
     /// Also write rules for connections that are guessed from names
-    #[arg(long = "allow-hints", alias = "accept-hints")]
+    #[arg(long = "allow-hints")]
     accept_hints: bool,
     /// Namespaces that get policies; by default those of the workloads, without kube-system
     #[arg(long, value_delimiter = ',', value_name = "NAMES", value_parser = parse_namespace)]
@@ -106,7 +106,6 @@ enum DefaultDeny {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum UnknownClients {
     /// Nobody
-    #[value(alias = "strict")]
     Closed,
     /// The pods of its namespace
     Namespace,

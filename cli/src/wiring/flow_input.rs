@@ -66,7 +66,7 @@ impl ValueEnum for ProviderName {
     }
 
     fn to_possible_value(&self) -> Option<PossibleValue> {
-        let Format { provider, provider_aliases, provider_help, .. } = *self.0;
-        Some(PossibleValue::new(provider).aliases(provider_aliases).help(provider_help))
+        let Format { provider, provider_help, .. } = *self.0;
+        Some(PossibleValue::new(provider).help(provider_help))
     }
 }

@@ -14,7 +14,7 @@ use netenf_flows::{Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
 use netenf_loader::ClusterObjects;
-use netenf_objects::{Index, Plugin};
+use netenf_objects::Index;
 use netenf_proposals::backend::capabilities;
 use netenf_proposals::render;
 use netenf_proposals::text::{Place, Subcommand};
@@ -37,9 +37,6 @@ pub(crate) struct Recording {
     /// Backend that enforces the policies; chosen from the recording's provider by default
     #[arg(long, value_enum, value_name = "BACKEND")]
     backend: Option<BackendName>,
-    /// Network plugin to adapt the rules to; found in --cluster-state by default
-    #[arg(long, value_enum, value_name = "PLUGIN", hide = true)]
-    compat: Option<CompatName>,
     /// More labels to leave out of selectors because they change; a key may end with *
     #[arg(long, value_name = "KEY,...", value_delimiter = ',')]
     ignore_labels: Vec<KeyPattern>,
@@ -73,19 +70,6 @@ enum BackendName {
     Kubernetes,
     /// Istio AuthorizationPolicy
     Istio,
-}
-
-/// Values of `--compat`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
-enum CompatName {
-    #[value(help = "Rules as Kubernetes defines them")]
-    None,
-    #[value(help = "Also checks the port of the service, before address translation")]
-    AwsVpcCni,
-    #[value(help = "Denies connections from the pod's own node")]
-    KubeRouter,
-    #[value(help = "Denies connections from the pod's own node")]
-    Kindnet,
 }
 
 // === impl Recording ===
@@ -174,7 +158,7 @@ impl Recording {
     }
 
     /// The flags that interpret a recording, and whether each is set.
-    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 10] {
+    pub(crate) fn given_flags(&self) -> [(&'static str, bool); 9] {
         [
             ("--provider", self.input.provider.is_some()),
             ("--strict", self.input.strict),
@@ -186,7 +170,6 @@ impl Recording {
                 "--cluster-domain",
                 self.state.cluster_domain.as_ref().is_some_and(|domain| domain != "cluster.local"),
             ),
-            ("--compat", self.compat.is_some()),
             ("--ignore-labels", !self.ignore_labels.is_empty()),
             ("--selector-labels", !self.selector_labels.is_empty()),
         ]
@@ -281,20 +264,12 @@ impl Recording {
     /// Whether rules are adapted to the Amazon VPC CNI because it was found in the cluster, not
     /// because of a flag.
     pub(crate) fn has_detected_compat(&self, index: &Index) -> bool {
-        self.compat.is_none()
-            && self.state.enforcer.is_none()
-            && index.plugin_to_adapt_to().is_some()
+        self.state.enforcer.is_none() && index.plugin_to_adapt_to().is_some()
     }
 
     /// What the rules are adapted to.
     fn compat(&self, index: &Index) -> Compat {
-        let plugin = match self.compat {
-            None => self.state.enforcer.or_else(|| index.plugin_to_adapt_to()),
-            Some(CompatName::None) => None,
-            Some(CompatName::AwsVpcCni) => Some(Plugin::AWS_VPC_CNI),
-            Some(CompatName::KubeRouter) => Some(Plugin::KUBE_ROUTER),
-            Some(CompatName::Kindnet) => Some(Plugin::KINDNET),
-        };
+        let plugin = self.state.enforcer.or_else(|| index.plugin_to_adapt_to());
         plugin.map_or_default(|plugin| plugin.compat)
     }
 }

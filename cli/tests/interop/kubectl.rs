@@ -80,7 +80,7 @@ fn kubectl_builds_the_exported_kustomization() {
     };
     assert_eq!(built(&["--assume-protect"]), 6);
     let promote = ["netenf", "promote", "statefulset/db", "-n", "shop", "--dir", "policies"];
-    let accept = ["--protect", "--accept", "window,quiet", "--deny-uncovered", "all"];
+    let accept = ["--protect", "--accept", "window,new-rules", "--deny-uncovered", "all"];
     run_ok(folder.path(), &[&promote[..], &accept[..]].concat());
     assert_eq!(built(&[]), 1, "kustomize builds only the current files");
     run_ok(folder.path(), &["netenf", "demote", "--all", "--dir", "policies"]);

@@ -30,7 +30,7 @@ const PROTECT: [&str; 9] = [
     "--deny-all",
     "--protect",
     "--accept",
-    "window,quiet,traffic,enforcer,dns",
+    "window,new-rules,traffic,enforcer,dns",
     "--deny-uncovered",
     "all",
     "--output=json",

@@ -127,7 +127,7 @@ fn undo_reports_a_violation_again() {
     ");
     // A rollback restores the rules and keeps the acknowledgement.
     environment.run_ok(ack);
-    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,quiet,enforcer,dns --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,new-rules,enforcer,dns --deny-uncovered all --dir policies");
     environment.run_ok("rollback deployment-web-egress --dir policies");
     assert_eq!(environment.run_ok("violations --dir policies"), "");
 }

@@ -81,7 +81,7 @@ fn the_commands_agree(#[case] name: &str) {
 #[case("explain -f", "use -k")]
 #[case("check --all -f", "use -k")]
 #[case("learn --input-file flows.jsonl --cluster-state", "to --cluster-state -")]
-#[case("export --dns-proxy -n shop --filename", "to --cluster-state -")]
+#[case("export --dns-proxy -n shop -f", "to --cluster-state -")]
 #[case("diff --cluster-state state.yaml --draft", "to --draft -")]
 #[case("derive -f manifests --against", "to --against -")]
 fn a_kustomization_is_not_read_as_loose_files(#[case] command: &str, #[case] hint: &str) {

@@ -368,7 +368,8 @@ fn an_invalid_file_allows_reading_and_prevents_writing() {
         assert_eq!((run.code, run.stdout.as_str()), (3, ""), "{verb}: {run}");
     }
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir sound");
-    for verb in ["get", "get -o json", "diff", "diff --against-traffic", "diff -f sound", "status"]
+    for verb in
+        ["get", "get -o json", "diff", "diff --against-traffic", "diff --base sound", "status"]
     {
         let run = environment.run(&format!("{verb} --dir policies"));
         let sound = environment.run(&format!("{verb} --dir sound"));
@@ -378,7 +379,7 @@ fn an_invalid_file_allows_reading_and_prevents_writing() {
             "{verb}: {run}"
         );
     }
-    let run = environment.run("diff -f policies --dir sound");
+    let run = environment.run("diff --base policies --dir sound");
     assert_eq!(run.code, 3, "{run}");
     assert_eq!(environment.run(&format!("{LEARN} later.jsonl")).code, 3);
     assert_eq!(environment.files("policies"), before);

@@ -309,7 +309,7 @@ fn a_rule_for_a_network_without_addresses_covers_it() {
             );
             environment.run("promote --all --dir policies");
         }
-        environment.run_ok("promote --all --protect --accept window,quiet --dir policies");
+        environment.run_ok("promote --all --protect --accept window,new-rules --dir policies");
         environment.run_ok("violations --exit-code --input-file pub.json --dir policies");
     }
 }

@@ -190,7 +190,7 @@ fn a_promoted_workload_leaves_the_open_inside() {
     environment.run_ok(promote);
     assert_eq!(verdicts(), [true, true, true]);
     environment.run_ok(&format!(
-        "{promote} --protect --accept window,quiet,traffic,enforcer -f app.yaml -f derived.yaml"
+        "{promote} --protect --accept window,new-rules,traffic,enforcer -f app.yaml -f derived.yaml"
     ));
     assert_eq!(verdicts(), [false, true, true]);
     let export = environment.run("export --dir policies -f app.yaml -f derived.yaml");

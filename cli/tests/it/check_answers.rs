@@ -320,7 +320,7 @@ fn suggests_to_start_over_after_a_first_recording_without_objects() {
 fn lists_test_cases_with_their_verdicts() {
     let environment = Environment::with_proposals();
     environment.forget_objects("policies");
-    insta::assert_snapshot!(environment.run_ok("check --all --dry-run -n shop --dir policies --assume-protect"), @"
+    insta::assert_snapshot!(environment.run_ok("check --all -n shop --dir policies --assume-protect"), @"
     FROM                                TO                                  PORT       VERDICT
     shop/deployment/api                 monitoring/statefulset/prometheus   80/TCP     denied
     shop/deployment/web                 monitoring/statefulset/prometheus   80/TCP     denied

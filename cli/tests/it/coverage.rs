@@ -158,7 +158,7 @@ fn a_stranger_beside_a_rule_for_one_private_address_is_no_unexpected_denial() {
     environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
     environment.run_ok("allow -n shop u9jzeev --cidr 172.30.0.2/32 --dir policies");
     environment.run_ok(
-        "promote deployment-api-ingress -n shop --protect --accept window,quiet --dir policies",
+        "promote deployment-api-ingress -n shop --protect --accept window,new-rules --dir policies",
     );
     let run = environment
         .run("violations -n shop --input-file denied.gz --cluster-state state.gz --dir policies");

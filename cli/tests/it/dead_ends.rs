@@ -6,7 +6,7 @@ use crate::environment::Environment;
 use crate::node_recording::{flow, with_recording};
 
 const LEARN: &str = "learn --input-file node.jsonl --cluster-state state.yaml --dir policies";
-const PROTECT: &str = "promote --all -n shop --protect --accept window,quiet,declared,unseen --cluster-state state.yaml --dir policies";
+const PROTECT: &str = "promote --all -n shop --protect --accept window,new-rules,declared,unseen --cluster-state state.yaml --dir policies";
 
 /// The commands that `diff` prints for uncovered items.
 fn commands(environment: &Environment) -> Vec<String> {

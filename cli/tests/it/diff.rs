@@ -74,7 +74,7 @@ fn yaml_is_a_unified_diff() {
     let policy = "policies/monitoring/statefulset-prometheus-egress.policy.yaml";
     environment.write("old/p.yaml", environment.read(policy));
     environment.write(policy, environment.read(policy).replace("port: 9102", "port: 9103"));
-    insta::assert_snapshot!(environment.run("diff -n monitoring -f old --dir policies -o yaml"), @"
+    insta::assert_snapshot!(environment.run("diff -n monitoring --base old --dir policies -o yaml"), @"
     exit 1
     ----- stdout -----
     --- a/monitoring/statefulset-prometheus-egress
@@ -98,7 +98,7 @@ fn yaml_is_a_unified_diff() {
          selector:
            matchLabels:
     ");
-    insta::assert_snapshot!(environment.run("diff -n monitoring -f old --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff -n monitoring --base old --dir policies"), @"
     exit 1
     ----- stdout -----
     policy monitoring/statefulset-prometheus-egress
@@ -112,7 +112,7 @@ fn yaml_is_a_unified_diff() {
 #[test]
 fn exits_with_0_without_differences() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff -f policies --dir policies -o markdown"), @"
+    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o markdown"), @"
     exit 0
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
@@ -120,8 +120,8 @@ fn exits_with_0_without_differences() {
     ----- stderr -----
     no differences
     ");
-    assert_eq!(environment.run("diff -f policies --dir policies").code, 0);
-    insta::assert_snapshot!(environment.run("diff -f policies --dir policies -o yaml"), @"
+    assert_eq!(environment.run("diff --base policies --dir policies").code, 0);
+    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o yaml"), @"
     exit 0
     ----- stderr -----
     no differences
@@ -132,7 +132,7 @@ fn exits_with_0_without_differences() {
 fn compares_the_selected_workloads_of_two_folders() {
     let environment = Environment::with_proposals();
     environment.write("empty/.keep", "");
-    insta::assert_snapshot!(environment.run("diff statefulset/prometheus -f empty --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff statefulset/prometheus --base empty --dir policies"), @"
     exit 1
     ----- stdout -----
     proposal monitoring/statefulset-prometheus-egress
@@ -140,7 +140,7 @@ fn compares_the_selected_workloads_of_two_folders() {
     + allow     -> kube-system/dns      53/UDP    not seen  infrastructure
     + allow     -> shop/deployment/api  9102/TCP  14 times  last 3h ago
     ");
-    insta::assert_snapshot!(environment.run("diff statefulset/prometheus -f policies --dir empty"), @"
+    insta::assert_snapshot!(environment.run("diff statefulset/prometheus --base policies --dir empty"), @"
     exit 1
     ----- stdout -----
     proposal monitoring/statefulset-prometheus-egress
@@ -161,7 +161,7 @@ fn shows_a_changed_mode() {
         .unwrap();
     environment
         .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
-    insta::assert_snapshot!(environment.run("diff statefulset/db -f old --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff statefulset/db --base old --dir policies"), @"
     exit 1
     ----- stdout -----
     policy shop/statefulset-db-ingress
@@ -221,7 +221,7 @@ fn against_traffic_lists_connections_that_would_be_denied() {
 #[test]
 fn reports_a_missing_or_invalid_folder_to_compare_with() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff -f nothere --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff --base nothere --dir policies"), @"
     exit 3
     ----- stderr -----
     error: folder nothere not found
@@ -229,7 +229,7 @@ fn reports_a_missing_or_invalid_folder_to_compare_with() {
     ");
     environment
         .write("old/broken.yaml", "apiVersion: networkenforcer.kubewarden.io/v1alpha1\nkind: [\n");
-    let run = environment.run("diff -n monitoring -f old --dir policies");
+    let run = environment.run("diff -n monitoring --base old --dir policies");
     assert!(run.stderr.starts_with("error: old/broken.yaml"), "{run}");
     assert_eq!(run.code, 3, "{run}");
 }
@@ -324,7 +324,7 @@ fn connectivity_compares_two_folders() {
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir older");
     let diff = |words: &str| {
         environment.run(&format!(
-            "diff --connectivity -f older --dir policies --cluster-state state.yaml {words}"
+            "diff --connectivity --base older --dir policies --cluster-state state.yaml {words}"
         ))
     };
     insta::assert_snapshot!(diff("--assume-protect"), @"

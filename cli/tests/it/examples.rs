@@ -44,7 +44,7 @@ fn prepare(learned: &Environment, command: &str) -> Environment {
         "derive" => environment
             .write("../main/policies/api.yaml", include_str!("../../../docs/demo/deploy/api.yaml")),
         "demote" => {
-            environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept quiet -n shop --dir policies");
+            environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept new-rules -n shop --dir policies");
         }
         "ack" => {
             environment.run_ok("promote --all -n shop --dir policies");

@@ -414,8 +414,7 @@ fn exports_nothing_in_monitor_mode_that_istio_could_enforce() {
     ] {
         let environment = with_istio("monitor", version);
         let run = environment.run(&format!("export --dir policies {state}"));
-        let delete = "kubectl delete -n shop --ignore-not-found authorizationpolicy deployment-web-ingress\n";
-        assert_eq!((run.code, run.stderr.contains(delete)), (0, expected == 0), "{run}");
+        assert_eq!(run.code, 0, "{run}");
         let text = run.stdout;
         let count = |what: &str| text.matches(what).count();
         let found = (count("kind: AuthorizationPolicy"), count("istio.io/dry-run: \"true\""));

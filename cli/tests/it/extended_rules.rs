@@ -7,8 +7,7 @@ use crate::cilium_recording::{self, lines, to_name};
 use crate::environment::Environment;
 
 const LEARN: &str = "learn --input-file flows.jsonl --cluster-state state.yaml --dir policies";
-const PROTECT: &str =
-    "promote --all -A --protect --accept window,quiet --dir policies --cluster-state state.yaml";
+const PROTECT: &str = "promote --all -A --protect --accept window,new-rules --dir policies --cluster-state state.yaml";
 const EGRESS: &str = "deployment-web-egress";
 
 /// A folder that has learned `flows` in a cluster with this network plugin.
@@ -139,8 +138,8 @@ fn names_over_the_limit_are_counted() {
         to_name("web", &[&format!("n{number}.example.com")], &format!("203.0.113.{number}"))
     };
     let environment =
-        learned("cilium", &lines((1..=20).map(flow)), "--external names --max-rules 5");
-    learn_more(&environment, (21..=23).map(flow), "--external names --max-rules 5");
+        learned("cilium", &lines((1..=20).map(flow)), "--external names --max-peers 5");
+    learn_more(&environment, (21..=23).map(flow), "--external names --max-peers 5");
     let proposal = get(&environment, EGRESS);
     assert_eq!(names(&proposal).len(), 5);
     let rest = &proposal["status"]["uncovered"][0];

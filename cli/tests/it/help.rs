@@ -79,38 +79,54 @@ fn shows_the_help_without_a_command() {
     assert!(run.stderr.contains("Usage: kubectl netenf"), "{run}");
 }
 
-#[rstest::rstest]
-#[case("status", "--check", "--exit-code")]
-#[case("promote --all", "--gitops out", "--output-dir out")]
-#[case("learn --input-file flows.jsonl -o yaml", "--max-rules 1", "--max-peers 1")]
-#[case("learn --input-file flows.jsonl --dry-run", "--compat kindnet", "--enforcer kindnet")]
-#[case("promote sts/db -n shop --protect", "--accept-uncovered all", "--deny-uncovered all")]
-#[case("derive -f state.yaml --enforcer calico", "--accept-hints", "--allow-hints")]
-#[case("diff", "--filename policies", "--base policies")]
-#[case("diff --cluster-state state.yaml", "--filename state.yaml", "--draft state.yaml")]
-fn an_earlier_spelling_is_hidden_and_does_the_same(
-    #[case] command: &str,
-    #[case] old: &str,
-    #[case] new: &str,
-) {
-    let [before, after] = [old, new]
-        .map(|flag| Environment::with_proposals().run(&format!("{command} {flag} --dir policies")));
-    assert_ne!(after.code, 2, "{after}");
-    assert_eq!(before.to_string(), after.to_string());
-    let help = Environment::new().run_ok(&format!("{command} --help"));
-    assert_eq!(
-        [old, new].map(|flag| help.contains(flag.split(' ').next().unwrap())),
-        [false, true]
-    );
+#[test]
+fn a_removed_flag_is_a_usage_error_and_changes_nothing() {
+    let learn = "learn --input-file flows.jsonl --fresh";
+    let derive = "derive -f state.yaml --enforcer calico --save";
+    let environment = Environment::with_proposals();
+    let before = environment.files(".");
+
+    for (command, removed) in [
+        ("promote --all --protect", "--accept-uncovered all"),
+        ("promote --all --protect", "--accept quiet"),
+        ("promote --all", "--gitops out"),
+        (learn, "--max-rules 1"),
+        (learn, "--compat kindnet"),
+        (learn, "--subjects workloads"),
+        (learn, "--provider hubble"),
+        (derive, "--accept-hints"),
+        (derive, "--permissiveness cluster"),
+        (derive, "--unknown-clients strict"),
+        ("derive -f state.yaml", "--order-for argocd"),
+        ("derive -f state.yaml", "--order-for flux"),
+        ("status", "--check"),
+        ("check --all", "--dry-run"),
+        ("diff", "-f policies"),
+        ("diff", "--filename state.yaml"),
+        ("diff", "--output md"),
+        ("audit -f state.yaml", "--output md"),
+        ("export --output-dir out", "--filename state.yaml"),
+        ("prune --all", "--filename state.yaml"),
+        ("get -o tree", "--client deployment/web"),
+        ("flows", "--watch"),
+        ("install --dry-run", "-f values.yaml"),
+        ("version", "--client"),
+    ] {
+        let run = environment.run(&format!("{command} --dir policies {removed}"));
+
+        let flag = removed.split(' ').next().unwrap();
+        let error = run.stderr.lines().next().unwrap_or_default();
+        assert_eq!((run.code, run.stdout.as_str()), (2, ""), "{run}");
+        assert!(error.contains(&format!("'{flag}")), "{run}");
+        assert!(environment.files(".") == before, "{command} {removed} changed a file");
+    }
 }
 
 #[test]
-fn the_check_for_new_rules_has_its_earlier_name_too() {
+fn the_check_for_new_rules_is_accepted_by_the_name_in_its_hint() {
     let environment = Environment::with_proposals();
     let protect = "promote deploy/api -n shop --protect --quiet-period 9d --dry-run --dir policies";
     let failed = environment.run(protect);
     assert!(failed.code == 1 && failed.stdout.contains("--accept new-rules"), "{failed}");
-    for name in ["new-rules", "quiet"] {
-        environment.run_ok(&format!("{protect} --accept {name}"));
-    }
+    environment.run_ok(&format!("{protect} --accept new-rules"));
 }

@@ -6,7 +6,7 @@ mod scale;
 
 const DEMO: &str = "learn --input-file flows.jsonl --cluster-state state.yaml";
 
-/// The DaemonSet of a network plugin identifies it, unless --compat names one.
+/// The DaemonSet of a network plugin identifies it, unless --enforcer names one.
 #[test]
 fn finds_the_network_plugin_or_takes_it_from_the_flag() {
     let environment = Environment::new();
@@ -26,9 +26,9 @@ fn finds_the_network_plugin_or_takes_it_from_the_flag() {
         (run.stdout.contains("compat: "), run.stderr.contains("runs the Amazon VPC CNI"))
     };
     assert_eq!(has_notes(""), (false, false));
-    assert_eq!(has_notes("--compat aws-vpc-cni"), (true, false));
+    assert_eq!(has_notes("--enforcer aws-vpc-cni"), (true, false));
     assert_eq!(has_notes("--cluster-state aws.yaml"), (true, true));
-    assert_eq!(has_notes("--cluster-state aws.yaml --compat none"), (false, false));
+    assert_eq!(has_notes("--cluster-state aws.yaml --enforcer other"), (false, false));
 }
 
 #[test]

@@ -453,7 +453,7 @@ fn the_printed_commands_decide_every_connection_of_a_real_network(
     }
     assert_eq!(undecided(&environment, PROTECT), [""; 0]);
     // The recordings are short, and began after their pods.
-    environment.run_ok(&format!("{PROTECT} --accept window,quiet,restart"));
+    environment.run_ok(&format!("{PROTECT} --accept window,new-rules,restart"));
 }
 
 #[test]

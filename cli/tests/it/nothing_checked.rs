@@ -111,7 +111,6 @@ fn change_port(environment: &Environment) {
 #[case::folders("diff --base main --dir pr", 3, "audit -f pr --base main")]
 #[case::folder_as_file("diff --base main -f pr", 2, "audit -f NEW --base OLD")]
 #[case::file("diff -f pr/api.yaml --base main", 2, "audit -f NEW --base OLD")]
-#[case::file_last("diff --base main -f pr/api.yaml", 2, "audit -f NEW --base OLD")]
 fn diff_names_the_command_for_manifests(#[case] line: &str, #[case] code: i32, #[case] hint: &str) {
     let environment = with_two_versions();
     change_port(&environment);

@@ -100,7 +100,7 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
     assert_eq!(environment.files("policies/shop"), before, "nothing is changed");
-    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,quiet --deny-uncovered all")), @"
+    insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,new-rules --deny-uncovered all")), @"
     exit 0
     ----- stdout -----
     PREFLIGHT  deployment-web-egress  window 25h < 30h                                      accepted
@@ -512,7 +512,7 @@ fn selectors_must_match_the_present_pods() {
     let environment = with_shared_labels();
     let relabelled = environment.read("shared.yaml").replace("app: db", "app: postgres");
     environment.write("shared.yaml", relabelled);
-    let promote = "promote --protect --all-checks --accept window,quiet,dns statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
+    let promote = "promote --protect --all-checks --accept window,new-rules,dns statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
     insta::assert_snapshot!(environment.run(promote), @"
     exit 1
     ----- stdout -----
@@ -530,11 +530,11 @@ fn selectors_must_match_the_present_pods() {
     error: not promoted: 2 checks failed (statefulset-web-egress)
     hint: each FAIL comes with what to do; without --protect the policy only monitors
     ");
-    let run = environment.run(&promote.replace("quiet", "quiet,selectors,traffic"));
+    let run = environment.run(&promote.replace("new-rules", "new-rules,selectors,traffic"));
     assert_eq!(run.code, 0, "{run}");
 }
 
-const PROTECT_SHARED: &str = "promote --protect --accept window,quiet,dns -n shop --dir policies --cluster-state shared.yaml";
+const PROTECT_SHARED: &str = "promote --protect --accept window,new-rules,dns -n shop --dir policies --cluster-state shared.yaml";
 
 /// A policy in monitor mode allows nothing yet, so it does not hide what another one would deny.
 #[test]
@@ -657,7 +657,7 @@ fn refuses_to_protect_pods_of_other_namespaces() {
     let gateway = "{kind: Deployment, metadata: {name: gateway, namespace: istio-system}, spec: {selector: {matchLabels: {app: web}}, \
          template: {metadata: {labels: {app: web, istio: ingress}}}}}\n";
     environment.write("gateway.yaml", gateway);
-    let promote = "promote --all --protect --all-checks --accept window,quiet --dir policies";
+    let promote = "promote --all --protect --all-checks --accept window,new-rules --dir policies";
     for (state, expected) in [
         (
             "",
@@ -703,7 +703,7 @@ fn the_preflight_knows_the_network_plugin_from_learning() {
     environment.run_ok("learn --input-file api.jsonl --cluster-state state.yaml --cluster-state cilium.yaml --dir policies");
     let id = environment.uncovered_id("deployment-web-egress", "ApiServer");
     environment.run_ok(&format!("allow {id} --addresses --dir policies"));
-    let promote = "promote deployment/web --direction egress --protect --accept window,quiet --deny-uncovered all --dir policies --dry-run -o json";
+    let promote = "promote deployment/web --direction egress --protect --accept window,new-rules --deny-uncovered all --dir policies --dry-run -o json";
     let check = |line: &str, name: &str| {
         let run = environment.run(line);
         let plan: Value = serde_json::from_str(&run.stdout).unwrap();
@@ -740,7 +740,7 @@ fn an_acknowledged_violation_is_accepted() {
     accepted.sort_unstable();
     known.sort_unstable();
     assert_eq!(accepted, known);
-    let run = environment.run("promote --all --protect --accept window,quiet,dns --deny-uncovered all --deny-all --dir policies --dry-run");
+    let run = environment.run("promote --all --protect --accept window,new-rules,dns --deny-uncovered all --deny-all --dir policies --dry-run");
     assert!(!run.stdout.contains("FAIL"), "{run}");
     assert!(run.stdout.contains("would be denied"), "{run}");
 }

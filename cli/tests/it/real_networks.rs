@@ -5,7 +5,7 @@ use rstest::rstest;
 use crate::environment::Environment;
 use crate::learning_reports::assert_output;
 
-const PROTECT: &str = "promote --protect --accept window,quiet --cluster-state state.gz";
+const PROTECT: &str = "promote --protect --accept window,new-rules --cluster-state state.gz";
 const FORCE: &str = "--deny-all --deny-uncovered all --accept declared,traffic";
 const VIOLATIONS: &str = "violations -A --input-file denied.gz --cluster-state state.gz";
 

@@ -118,16 +118,16 @@ fn a_namespace_with_a_protecting_policy_is_never_shown_as_open_or_monitoring() {
 #[test]
 fn check_fails_on_errors_and_without_flows() {
     let environment = Environment::with_proposals();
-    assert_eq!(environment.run("status --check --dir policies").code, 0);
+    assert_eq!(environment.run("status --exit-code --dir policies").code, 0);
     environment.write("bad.jsonl", recording::demo() + "{\"flow\": 7}\n");
     environment.run_ok("learn --input-file bad.jsonl --dir policies");
     assert_eq!(
-        environment.run("status --check --dir policies").code,
+        environment.run("status --exit-code --dir policies").code,
         1,
         "a line could not be read"
     );
     environment.write("empty/.keep", "");
-    insta::assert_snapshot!(environment.run("status --check --dir empty"), @"
+    insta::assert_snapshot!(environment.run("status --exit-code --dir empty"), @"
     exit 1
     ----- stdout -----
     objects     0 proposals, 0 monitor, 0 protect
@@ -167,7 +167,7 @@ fn reports_counts_over_the_limits_of_a_folder() {
         lines.push(serde_json::json!({"unassigned": item}).to_string());
     }
     environment.write("policies/.netenf/learned/other.jsonl", lines.join("\n"));
-    let run = environment.run("status --check --dir policies");
+    let run = environment.run("status --exit-code --dir policies");
     assert_eq!(run.code, 1, "{run}");
     let counts = run.stdout.lines().skip_while(|line| !line.starts_with("skipped"));
     let shown = counts.filter(|line| !line.contains("cronjob"));

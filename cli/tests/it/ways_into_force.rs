@@ -7,7 +7,7 @@ use rstest::rstest;
 use crate::environment::Environment;
 
 const PROTECT: &str =
-    "promote statefulset-api-ingress -n shop --protect --accept window,quiet --dir policies";
+    "promote statefulset-api-ingress -n shop --protect --accept window,new-rules --dir policies";
 
 /// The recording has one client of `api`. Only the objects show that it is a webhook too.
 fn with_webhook() -> Environment {

@@ -45,8 +45,6 @@ pub struct Format {
     pub name: &'static str,
     /// The value of the flag `--provider` that selects it.
     pub provider: &'static str,
-    /// Other values that select it, which help texts do not list.
-    pub provider_aliases: &'static [&'static str],
     /// What help texts print beside the value.
     pub provider_help: &'static str,
     /// Whether a JSON object with these keys is a message that only this source writes.
@@ -88,7 +86,6 @@ impl Format {
         Self {
             name,
             provider,
-            provider_aliases: &[],
             provider_help,
             is_message: |_| false,
             is_flow: |_| false,

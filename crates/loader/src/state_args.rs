@@ -42,9 +42,9 @@ impl StateArgs {
         ArgGroup::new("objects").multiple(true).args(flags).requires(other)
     }
 
-    /// Adds `-f` and `--filename` as aliases of `--cluster-state`.
-    pub fn with_filename(flag: clap::Arg) -> clap::Arg {
-        if flag.get_id() == "cluster_state" { flag.short('f').alias("filename") } else { flag }
+    /// Makes `-f` the short form of `--cluster-state`.
+    pub fn with_short_flag(flag: clap::Arg) -> clap::Arg {
+        if flag.get_id() == "cluster_state" { flag.short('f') } else { flag }
     }
 
     /// Reads `files`, the kustomization and the chart as [`Self::manifests`].

@@ -187,7 +187,7 @@ fn has_own_keys(buttons: &[Button]) -> bool {
 fn accept_checks(command: Command, failed: &[CheckName], names: &str) -> Result<Command, String> {
     let mut names = names.split([' ', ',']).filter(|name| !name.is_empty());
     names.try_fold(command, |command, name| {
-        let check = failed.iter().find(|check| check.label() == name || check.as_str() == name);
+        let check = failed.iter().find(|check| check.label() == name);
         command.accepting(*check.ok_or_else(|| format!("{name:?} is not a failed check"))?)
     })
 }

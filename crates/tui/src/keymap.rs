@@ -10,24 +10,6 @@ use crate::action::Action;
 /// The key that always quits.
 pub(crate) const INTERRUPT: &str = "ctrl-c";
 
-/// Configurations may be older than these actions, so these give way if one uses their keys.
-const OPTIONAL_DEFAULTS: [Action; 6] = [
-    Action::Allow,
-    Action::Block,
-    Action::MarkAll,
-    Action::ChooseScope,
-    Action::SuspendNamespace,
-    Action::Namespaces,
-];
-
-/// The names that configurations of earlier releases have for actions.
-const ALIASES: [(&str, Action); 4] = [
-    ("all", Action::MarkAll),
-    ("resolve", Action::Allow),
-    ("scope", Action::AllNamespaces),
-    ("toggle", Action::Mark),
-];
-
 const NAMED_KEYS: [(&str, KeyCode); 15] = [
     ("space", KeyCode::Char(' ')),
     ("enter", KeyCode::Enter),
@@ -127,9 +109,6 @@ impl TryFrom<BTreeMap<String, Vec<String>>> for Keymap {
         keymap
             .0
             .retain(|(_, action)| changes.keys().all(|name| action_named(name) != Some(*action)));
-        keymap.0.retain(|(key, action)| {
-            !OPTIONAL_DEFAULTS.contains(action) || changes.values().flatten().all(|own| own != key)
-        });
         for (name, keys) in changes {
             let Some(action) = action_named(&name) else {
                 return Err(KeymapError::UnknownAction { name, keys });
@@ -142,8 +121,7 @@ impl TryFrom<BTreeMap<String, Vec<String>>> for Keymap {
 }
 
 fn action_named(name: &str) -> Option<Action> {
-    let current = Action::ALL.iter().map(|action| (action.name(), *action));
-    current.chain(ALIASES).find(|(known, _)| *known == name).map(|(_, action)| action)
+    Action::ALL.iter().copied().find(|action| action.name() == name)
 }
 
 fn is_key(text: &str) -> bool {

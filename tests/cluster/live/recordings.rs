@@ -51,7 +51,7 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
     let diff = replay.await_output("diff -n shop", &expected);
     assert!(!diff.contains("allow <- other/"), "{diff}");
 
-    let accepted = "--accept window,quiet,declared,traffic,source --deny-uncovered all";
+    let accepted = "--accept window,new-rules,declared,traffic,source --deny-uncovered all";
     replay.await_output(
         &format!("promote statefulset-db-ingress -n shop --protect {accepted}"),
         &["protect)"],

@@ -35,15 +35,15 @@ fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
     git.learn("db:2");
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path().display();
-    user.expect(&format!("promote --gitops {folder}"), 0, "wrote 1 manifest");
+    user.expect(&format!("promote --output-dir {folder}"), 0, "wrote 1 manifest");
     assert_eq!(user.column("get", "STATE"), ["ignored", "learning"]);
 
     git.kubectl.run(&format!("apply -R -f {folder}"));
     git.kubectl.wait("the proposal is replaced", |it| it.get(PROPOSAL).is_none());
     assert_eq!(git.ports(POLICY), [2]);
     // The proposal of db still records the connection to port 1.
-    user.expect(&format!("{PROTECT} --gitops {folder}"), 1, "would be denied: 1");
-    user.run(&format!("{PROTECT},traffic --gitops {folder}"));
+    user.expect(&format!("{PROTECT} --output-dir {folder}"), 1, "would be denied: 1");
+    user.run(&format!("{PROTECT},traffic --output-dir {folder}"));
     git.kubectl.run(&format!("apply -R -f {folder}"));
     user.run("ignore --all --undo");
     assert_eq!(user.column("get", "STATE"), ["learning", "protect"]);
@@ -161,7 +161,8 @@ fn a_denial_of_allowed_traffic_ends_a_trial() {
     assert!(agent.metric("unexpected_denials") > Some(0));
     assert_eq!(user.column("violations", "REASON"), ["unexpected-denial"]);
     let id = user.column("violations", "ID").concat();
-    for command in ["confirm deployment/web", "status --check", PROTECT, &format!("allow {id}")] {
+    for command in ["confirm deployment/web", "status --exit-code", PROTECT, &format!("allow {id}")]
+    {
         user.expect(command, 1, "the enforcer denied what a rule allows");
     }
 

@@ -73,7 +73,7 @@ fn prepare(setup: &Setup) -> anyhow::Result<Vec<Case>> {
     let of_namespace = Case {
         name: "preflight of a namespace".to_owned(),
         command: setup.plugin(&format!(
-            "promote {NAMESPACE} --protect --dry-run --accept window,quiet,enforcer,dns,restart"
+            "promote {NAMESPACE} --protect --dry-run --accept window,new-rules,enforcer,dns,restart"
         )),
         time_target: MAX_RATIO,
         memory_target: None,

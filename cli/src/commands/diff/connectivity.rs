@@ -33,7 +33,7 @@ pub(super) struct EvaluationArgs {
     pub(super) state: StateArgs,
     /// Evaluate monitoring policies and proposals of both folders as if they protected; needs
     /// --connectivity and --base
-    #[arg(long, requires = "connectivity", requires = "filename")]
+    #[arg(long, requires = "connectivity", requires = "base")]
     assume_protect: bool,
 }
 
@@ -42,11 +42,11 @@ pub(super) struct EvaluationArgs {
 impl Args {
     /// Prints the connections that only one side allows, or on other ports.
     pub(super) fn compare_connectivity(&self, global: &GlobalArgs) -> Result<Exit, CommandError> {
-        let has_files = self.filename.is_some() || self.evaluation.state.has_files();
+        let has_files = self.base.is_some() || self.evaluation.state.has_files();
         let global = &if has_files { global.clone() } else { global.with_store()? };
         let EvaluationArgs { state, assume_protect, .. } = self.evaluation.clone();
         let input = PolicyInput { state, assume_protect, ..PolicyInput::default() };
-        let (before, after) = input.read_both(global, self.filename.as_deref())?;
+        let (before, after) = input.read_both(global, self.base.as_deref())?;
         let (reach_before, reach_after) = (before.reachability(), after.reachability());
         let (mut old, mut new) = (
             before.query_context(global).workloads_with_endpoints(),

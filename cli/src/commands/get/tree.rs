@@ -19,7 +19,7 @@ const ANY_NAMESPACE: &str = "*";
 #[derive(Debug, clap::Args)]
 pub(super) struct TreeArgs {
     /// With -o tree, show only what was learned with this workload as the client
-    #[arg(long, alias = "client", value_name = "WORKLOAD")]
+    #[arg(long, value_name = "WORKLOAD")]
     from: Option<String>,
     /// With -o tree, show only what was learned with this workload as the server
     #[arg(long, value_name = "WORKLOAD")]

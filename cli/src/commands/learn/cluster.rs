@@ -67,7 +67,7 @@ pub(super) fn reject_recording_flags(args: &Args) -> Result<(), CommandError> {
         ("--subjects", args.subjects != SubjectsName::Standard),
         ("--external", args.external != ExternalName::Uncovered),
         ("--peer-scope", args.peer_scope != PeerScopeName::Workload),
-        ("--max-peers", args.max_rules != Limits::default().peers),
+        ("--max-peers", args.max_peers != Limits::default().peers),
         ("--max-ports", args.max_ports != Limits::default().ports),
         ("--ambient-probe-prefix", args.ambient_probe_prefix != 128),
         ("--since", args.since.is_some()),

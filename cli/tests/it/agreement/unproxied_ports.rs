@@ -153,8 +153,9 @@ fn the_monitor_takes_a_recorded_call_to_pass_the_service(
     case.environment.write("objects.yaml", annotated.to_string());
     let output = case.json("violations --input-file flows.jsonl --dir monitored --backend istio");
     assert_eq!(items(&output["items"]).count(), usize::from(is_denied), "{output}");
-    let (code, output) = case
-        .run("promote sts/api -n shop --protect --dry-run --dir monitored --accept window,quiet");
+    let (code, output) = case.run(
+        "promote sts/api -n shop --protect --dry-run --dir monitored --accept window,new-rules",
+    );
     assert_eq!(code, i32::from(is_denied), "{output}");
 }
 

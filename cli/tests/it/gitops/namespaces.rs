@@ -87,7 +87,7 @@ fn a_suspension_is_visible_until_it_ends() {
     let before = environment.files("policies");
     expect(environment, "demote --suspend --all -A --dir policies", 0, "promote --resume");
     expect(environment, "get -A --dir policies", 0, "suspended");
-    expect(environment, "status --check --dir policies", 1, "SUSPENDED");
+    expect(environment, "status --exit-code --dir policies", 1, "SUSPENDED");
     expect(environment, &format!("audit {STAGING} --fail-on high"), 1, "suspended");
     assert_eq!(expect(environment, "export --dir policies", 0, "suspended").stdout, "");
     expect(environment, "promote --resume --all -A --dir policies", 0, "resumed (protect)");

@@ -108,7 +108,7 @@ fn a_derived_change_shows_its_other_end_and_its_default_deny() {
         .run("derive -f staging-next.yaml --namespaces shop-staging,pay-staging --dir policies");
     expect(
         environment,
-        &format!("diff -A --dir policies -f {}", old.path("policies").display()),
+        &format!("diff -A --dir policies --base {}", old.path("policies").display()),
         1,
         "default-deny.networkpolicy.yaml is new",
     );

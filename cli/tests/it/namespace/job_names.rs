@@ -54,7 +54,7 @@ fn an_answer_holds_for_each_rendering(
 #[test]
 fn on_a_mesh_an_answer_holds_for_each_rendering_with_the_same_account() {
     let environment = monitored_network("istio");
-    protect(&environment, "--accept window,quiet,restart");
+    protect(&environment, "--accept window,new-rules,restart");
     let with_account = |name: &str, account: &str| {
         let mut job = job(name, "migrate");
         job["spec"]["template"]["spec"]["serviceAccountName"] = json!(account);

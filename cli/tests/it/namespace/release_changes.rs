@@ -458,7 +458,7 @@ fn a_policy_that_opens_nothing_needs_nothing(#[case] deployed: Vec<Value>, #[cas
 #[test]
 fn a_policy_of_istio_is_compared_too() {
     let environment = super::monitored_network("istio");
-    let protect = format!("{PROTECT} --accept window,quiet,restart");
+    let protect = format!("{PROTECT} --accept window,new-rules,restart");
     for row in undecided(&environment, &protect) {
         run_printed(&environment, &row["ack"]);
     }

@@ -50,7 +50,7 @@ fn seconds(environment: &Environment, selection: &str, result: &str) -> f64 {
         run promote $1 >&2 || exit
         ids=$(run promote $1 --protect -o json | sed -n 's/.*"id": "\(c[0-9a-f]*\)".*/\1/p')
         run allow $ids >&2 || exit
-        run promote $1 --protect --accept window,quiet,dns >&2 || exit
+        run promote $1 --protect --accept window,new-rules,dns >&2 || exit
         times"#;
     let arguments = ["-c", script, env!("CARGO_BIN_EXE_kubectl-netenf"), selection];
     let mut command = environment.command_with(Path::new("/bin/sh"), &arguments);

@@ -11,7 +11,7 @@ use super::{Environment, NOW, run_printed, undecided};
 
 const MONITOR: &str = "promote namespaces -l tier=app --dir policies";
 const PROTECT: &str =
-    "promote namespaces -l tier=app --protect --accept window,quiet,dns --dir policies";
+    "promote namespaces -l tier=app --protect --accept window,new-rules,dns --dir policies";
 
 /// The workloads of each team. Each calls the next one, and the last one is never seen.
 const WORKLOADS: [&str; 4] = ["web", "api", "db", "idle"];

@@ -119,7 +119,7 @@ impl CheckName {
         if matches!(self, Self::Quiet) { "new-rules" } else { self.as_str() }
     }
 
-    /// The name in JSON. Flags take it too.
+    /// The name in JSON.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Addresses => "addresses",

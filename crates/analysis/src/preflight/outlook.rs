@@ -375,7 +375,7 @@ impl<'a> Outlook<'a> {
         } else {
             CheckResult::Fail
         };
-        Some(Check { result, hint: Some(next.or_accept(name.as_str())), ..check })
+        Some(Check { result, hint: Some(next.or_accept(name.label())), ..check })
     }
 }
 

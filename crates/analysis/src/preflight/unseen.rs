@@ -70,7 +70,7 @@ impl<'a> RecordedEnds<'a> {
             warning(CheckName::Unseen, "possible clients that were not seen", details.collect())?;
         let hint = "if they call this workload, run them while you learn (for a CronJob: kubectl create \
                     job --from)";
-        Some(Check { hint: Some(Advice::from(hint).or_accept(check.name.as_str())), ..check })
+        Some(Check { hint: Some(Advice::from(hint).or_accept(check.name.label())), ..check })
     }
 
     /// Warns about connections that the policy would deny if their unknown pods were its own.

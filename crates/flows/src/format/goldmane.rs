@@ -32,7 +32,6 @@ use crate::{Decode, DecodeError, Format, Record, error};
 pub static FORMAT: Format = Format {
     name: "Goldmane",
     provider: "calico",
-    provider_aliases: &["goldmane"],
     provider_help: "Calico: Goldmane",
     is_message: |_| false,
     is_flow: |keys| keys.has_any(&["Key", "key"]) || keys.has_all(&["source_name", "dest_name"]),

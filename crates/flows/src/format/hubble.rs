@@ -26,7 +26,6 @@ use crate::{Decode, DecodeError, Format, Record, error};
 pub static FORMAT: Format = Format {
     name: "Hubble",
     provider: "cilium",
-    provider_aliases: &["hubble"],
     provider_help: "Cilium: Hubble",
     is_message: |keys| keys.has_any(EVENTS),
     // Only Goldmane's flows have a key.

@@ -19,7 +19,6 @@ mod word;
 pub static FORMAT: Format = Format {
     name: "netenf",
     provider: "netenf",
-    provider_aliases: &["agent", "node"],
     provider_help: "The agent: flows -o json on a cluster, or node --output",
     is_message: |keys| keys.has_any(&["observation", "lostObservations"]),
     is_flow: |_| false,

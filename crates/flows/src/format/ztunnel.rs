@@ -27,7 +27,6 @@ use crate::{Decode, DecodeError, Format, Record, error};
 pub static FORMAT: Format = Format {
     name: "ztunnel",
     provider: "istio",
-    provider_aliases: &["ztunnel"],
     provider_help: "Istio ambient: ztunnel",
     is_message: |keys| keys.has_all(&["scope", "message"]),
     is_flow: |_| false,

@@ -5,6 +5,8 @@ use crate::driver::Driver;
 
 #[rstest]
 #[case("keys.save = ['W']", r#""save" with the keys ["W"] is not an action"#)]
+#[case("keys.toggle = ['t']", r#""toggle" with the keys ["t"] is not an action"#)]
+#[case("keys.promote = ['*']", r#""*" is the key of both promote and "#)]
 #[case("keys.write = ['hyper-w']", r#""hyper-w" of write is not a key"#)]
 #[case("keys.write = ['p']", r#""p" is the key of both write and promote"#)]
 #[case("keys.write = ['ctrl-c']", "both write and quit")]
@@ -20,21 +22,6 @@ fn refuses_a_mistake(#[case] text: &str, #[case] expected: &str) {
 fn the_default_keys_are_valid() {
     let line = |action: &Action| format!("keys.{} = {:?}\n", action.name(), action.default_keys());
     Action::ALL.iter().map(line).collect::<String>().parse::<Config>().unwrap();
-}
-
-#[rstest]
-#[case::toggle("toggle = ['t']", "t", "1 marked")]
-#[case::all("all = ['t']", "t", "3 marked")]
-#[case::all_with_its_earlier_key("all = ['a']", "a", "3 marked")]
-#[case::resolve("resolve = ['t']", "3 t", "netenf allow")]
-#[case::scope("scope = ['t']", "t", "namespace: all")]
-#[case::the_key_of_a_newer_action("promote = ['*']", "*", "[ Promote ]")]
-fn accepts_the_keys_of_earlier_releases(
-    #[case] line: &str,
-    #[case] keys: &str,
-    #[case] text: &str,
-) {
-    Driver::with_config(&format!("[keys]\n{line}")).press(keys).shows(text);
 }
 
 #[test]

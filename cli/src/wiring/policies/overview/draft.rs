@@ -38,7 +38,7 @@ const OURS: &str = "WorkloadNetworkPolicy";
 
 /// The flags that describe a change of policies.
 #[derive(Debug, Clone, Default, clap::Args)]
-#[group(multiple = true, conflicts_with_all = ["evaluation", "filename", "selector", "direction"])]
+#[group(multiple = true, conflicts_with_all = ["evaluation", "base", "selector", "direction"])]
 pub(crate) struct Draft {
     /// File or folder with policies or other objects to try; each replaces the one of its name, and - is
     /// standard input (repeatable)
