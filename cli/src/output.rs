@@ -30,8 +30,7 @@ pub(crate) use print::{
 };
 pub(crate) use rule::{peer as rule_peer, peers, ports, restriction};
 pub(crate) use serialize::{
-    Items, Sorted, YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents,
-    yaml_value,
+    Items, YAML_SEPARATOR, json, json_line, spec_difference, yaml, yaml_documents, yaml_value,
 };
 pub(crate) use skip_reason::skip_reasons;
 pub(crate) use table::Table;

@@ -8,7 +8,7 @@ use netenf_policy::{Explanation, Mismatch, NearestRule, Protocol};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Items, Sorted, colored, escaped, pluralize, print};
+use crate::output::{self, Items, colored, escaped, pluralize, print};
 use crate::wiring::policies::{PolicyInput, report_note};
 
 mod all;
@@ -123,8 +123,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let items: Vec<_> = items.collect();
     print(&match args.output {
         None => answers.iter().map(|(query, answer)| text(query, answer)).collect(),
-        Some(_) if transport.is_some() => output::json(&Sorted(&items[0]))?,
-        Some(_) => output::json(&Sorted(Items { items }))?,
+        Some(_) if transport.is_some() => output::json(&items[0])?,
+        Some(_) => output::json(&Items { items })?,
     })?;
 
     let has = |verdict| answers.iter().any(|(_, answer)| answer.verdict == verdict);

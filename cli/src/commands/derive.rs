@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Sorted, escaped, print, report};
+use crate::output::{self, escaped, print, report};
 use crate::typed_command;
 use crate::wiring::derivation::{
     DeriveArgs, Inputs, Secrets, has_agent_for_istio, is_incomplete, lacks_objects, no_enforcer,
@@ -419,7 +419,7 @@ impl Args {
         }
         print(&match self.output {
             Some(Format::Json) => {
-                output::json(&Sorted(List { api_version: "v1", kind: "List", items: objects }))?
+                output::json(&List { api_version: "v1", kind: "List", items: objects })?
             }
             Some(Format::Yaml) | None => objects
                 .iter()

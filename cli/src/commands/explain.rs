@@ -13,7 +13,7 @@ use netenf_store::Resource;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, Sorted, Table, escaped, print};
+use crate::output::{self, JsonFormat, Table, escaped, print};
 use crate::wiring::policies::PolicyInput;
 
 mod all_links;
@@ -118,7 +118,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         print(&match args.output {
             None => explained.iter().map(text).collect::<Vec<_>>().join("\n"),
             Some(JsonFormat::Json) => {
-                output::json(&Sorted(json::Report::new(&explained, policies.ignored())))?
+                output::json(&json::Report::new(&explained, policies.ignored()))?
             }
         })?;
     }

@@ -13,7 +13,7 @@ use serde::Serialize;
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, OrTemplate, Sorted, Table, print, report, report_advice};
+use crate::output::{self, OrTemplate, Table, print, report, report_advice};
 use crate::wiring::selection::Selection;
 use crate::wiring::watch::WatchArgs;
 
@@ -163,12 +163,12 @@ impl Args {
             Some(Format::Json) if self.watch.is_given() || (is_named && output::has_template()) => {
                 objects.map(output::json_line).collect()
             }
-            Some(Format::Json) => output::json(&Sorted(List {
+            Some(Format::Json) => output::json(&List {
                 api_version: "v1",
                 kind: "List",
                 metadata: ListMeta::default(),
                 items: objects.collect(),
-            })),
+            }),
             Some(Format::Yaml) if self.watch.is_given() => {
                 objects.map(|object| Ok(output::yaml(object)? + output::YAML_SEPARATOR)).collect()
             }

@@ -8,7 +8,7 @@ use serde_json::json;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Items, JsonFormat, Sorted, Table, print, report};
+use crate::output::{self, Items, JsonFormat, Table, print, report};
 use crate::wiring::selection::Selection;
 
 /// Show the changes of proposals and policies
@@ -79,7 +79,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         report("no revisions found; only changes by commands are recorded");
     }
     print(&match args.output {
-        Some(JsonFormat::Json) => output::json(&Sorted(Items { items }))?,
+        Some(JsonFormat::Json) => output::json(&Items { items })?,
         None if table.is_empty() => String::new(),
         None => table.text(true),
     })?;

@@ -16,7 +16,7 @@ use serde::Serialize;
 use crate::args::GlobalArgs;
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, OrTemplate, Sorted, escaped, print, report};
+use crate::output::{self, JsonFormat, OrTemplate, escaped, print, report};
 use crate::wiring::agent_status::uncovered_line;
 use crate::wiring::recording_report;
 use crate::wiring::recording_report::FunnelJson;
@@ -60,7 +60,7 @@ pub(crate) struct Args {
 #[derive(Serialize)]
 struct StatusJson<'a> {
     #[serde(flatten)]
-    funnel: Sorted<FunnelJson<'a>>,
+    funnel: FunnelJson<'a>,
     namespaces: Vec<NamespaceJson<'a>>,
     window: WindowJson<'a>,
     nodes: &'a BTreeMap<String, String>,
@@ -139,8 +139,8 @@ fn as_json<'a>(
     namespaces: &'a [NamespaceStatus],
     state: &'a LearnedState,
     funnel: &'a Funnel,
-) -> Sorted<StatusJson<'a>> {
-    Sorted(StatusJson {
+) -> StatusJson<'a> {
+    StatusJson {
         funnel: recording_report::funnel_json(funnel),
         namespaces: namespaces::json(namespaces),
         window: WindowJson {
@@ -151,7 +151,7 @@ fn as_json<'a>(
         nodes: &state.nodes,
         unplaced: &state.unassigned,
         cut: &state.dropped,
-    })
+    }
 }
 
 fn unexpected_denials(session: &Session, namespace: Option<&str>) -> Option<String> {

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Sorted, escaped, print, report};
+use crate::output::{self, escaped, print, report};
 
 /// Print the version
 ///
@@ -63,7 +63,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         json.agent = Some(AgentVersion { agent_version: leader.version.as_deref() });
     }
     print(&match args.output {
-        Some(output::JsonFormat::Json) => output::json(&Sorted(json))?,
+        Some(output::JsonFormat::Json) => output::json(&json)?,
         None => escaped(&text),
     })?;
     let leader = leader

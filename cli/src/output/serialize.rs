@@ -1,7 +1,7 @@
 //! Values and objects as JSON and YAML.
 
 use netenf_store::{Resource, to_neat_yaml};
-use serde::{Serialize, Serializer};
+use serde::Serialize;
 
 use super::{escaped, escaped_json};
 use crate::error::CommandError;
@@ -9,21 +9,10 @@ use crate::error::CommandError;
 /// Separates two YAML documents.
 pub(crate) const YAML_SEPARATOR: &str = "---\n";
 
-/// Writes the keys of a value in alphabetical order, at every level. Most released output has that
-/// order, whatever the order of the fields in its type is.
-pub(crate) struct Sorted<T>(pub(crate) T);
-
 /// The output of a command that lists things.
 #[derive(Serialize)]
 pub(crate) struct Items<T> {
     pub(crate) items: Vec<T>,
-}
-
-impl<T: Serialize> Serialize for Sorted<T> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // The maps of a `Value` are sorted.
-        serde_json::to_value(&self.0).map_err(serde::ser::Error::custom)?.serialize(serializer)
-    }
 }
 
 /// Indented JSON that ends with a line break.

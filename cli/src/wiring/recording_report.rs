@@ -10,7 +10,7 @@ use netenf_objects::Index;
 use serde::Serialize;
 
 use super::GetState;
-use crate::output::{self, Sorted, escaped, report};
+use crate::output::{self, escaped, report};
 
 /// The number of observations per outcome as JSON, as documented in `docs/reference/output.md`.
 #[derive(Serialize)]
@@ -24,9 +24,9 @@ pub(crate) struct FunnelJson<'a> {
     lost: u64,
 }
 
-pub(crate) fn funnel_json(funnel: &Funnel) -> Sorted<FunnelJson<'_>> {
+pub(crate) fn funnel_json(funnel: &Funnel) -> FunnelJson<'_> {
     let Funnel { received, learned, ref skipped, uncovered, violations, errors, lost } = *funnel;
-    Sorted(FunnelJson { received, learned, skipped, uncovered, violations, errors, lost })
+    FunnelJson { received, learned, skipped, uncovered, violations, errors, lost }
 }
 
 /// Reports the number of flows per outcome. Several flows may report one connection.

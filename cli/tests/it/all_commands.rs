@@ -216,13 +216,13 @@ fn skips_a_line_that_is_too_long() {
     exit 0
     ----- stdout -----
     {
-      "errors": 1,
-      "learned": 2,
-      "lost": 0,
       "received": 3,
+      "learned": 2,
       "skipped": {},
       "uncovered": 0,
-      "violations": 0
+      "violations": 0,
+      "errors": 1,
+      "lost": 0
     }
     ----- stderr -----
     warning: huge.jsonl:2: the record is longer than 16777216 bytes

@@ -240,51 +240,51 @@ fn json_names_the_deciding_rule() {
     exit 1
     ----- stdout -----
     {
-      "denied": 1,
+      "from": "shop/cronjob/report",
+      "to": "shop/statefulset/db",
+      "port": 5432,
+      "protocol": "TCP",
+      "verdict": "deny",
       "egress": {
+        "verdict": "deny",
+        "reason": "Rule",
+        "tier": "Baseline",
+        "policy": {
+          "kind": "BaselineAdminNetworkPolicy",
+          "name": "default"
+        },
+        "rule": 1,
         "nearest": {
-          "lacked": [
-            "Port",
-            "Peer"
-          ],
+          "tier": "Baseline",
           "policy": {
             "kind": "BaselineAdminNetworkPolicy",
             "name": "default"
           },
           "rule": 0,
-          "tier": "Baseline"
-        },
-        "policy": {
-          "kind": "BaselineAdminNetworkPolicy",
-          "name": "default"
-        },
-        "reason": "Rule",
-        "rule": 1,
-        "tier": "Baseline",
-        "verdict": "deny"
+          "lacked": [
+            "Port",
+            "Peer"
+          ]
+        }
       },
-      "families": null,
-      "from": "shop/cronjob/report",
       "ingress": {
+        "verdict": "deny",
+        "reason": "Rule",
+        "tier": "Admin",
         "policy": {
           "kind": "ClusterNetworkPolicy",
           "name": "guard"
         },
-        "reason": "Rule",
         "rule": 0,
-        "ruleName": "no-jobs",
-        "tier": "Admin",
-        "verdict": "deny"
+        "ruleName": "no-jobs"
       },
-      "leftOut": [],
-      "lookup": null,
       "pairs": 1,
+      "denied": 1,
       "partlyAllowed": false,
-      "port": 5432,
-      "protocol": "TCP",
+      "families": null,
+      "lookup": null,
       "remarks": [],
-      "to": "shop/statefulset/db",
-      "verdict": "deny"
+      "leftOut": []
     }
     "#);
 }
@@ -401,28 +401,28 @@ fn reports_policies_that_it_cannot_evaluate() {
     exit 0
     ----- stdout -----
     {
-      "denied": 0,
-      "egress": {
-        "reason": "Default",
-        "verdict": "allow"
-      },
-      "families": null,
       "from": "shop/deployment/web",
-      "ingress": {
-        "reason": "Default",
-        "verdict": "allow"
-      },
-      "leftOut": [
-        "NetworkPolicy shop/api"
-      ],
-      "lookup": null,
-      "pairs": 1,
-      "partlyAllowed": false,
+      "to": "shop/deployment/api",
       "port": 8080,
       "protocol": "TCP",
+      "verdict": "allow",
+      "egress": {
+        "verdict": "allow",
+        "reason": "Default"
+      },
+      "ingress": {
+        "verdict": "allow",
+        "reason": "Default"
+      },
+      "pairs": 1,
+      "denied": 0,
+      "partlyAllowed": false,
+      "families": null,
+      "lookup": null,
       "remarks": [],
-      "to": "shop/deployment/api",
-      "verdict": "allow"
+      "leftOut": [
+        "NetworkPolicy shop/api"
+      ]
     }
     ----- stderr -----
     warning: NetworkPolicy shop/api: ignored: policies of crd.antrea.io/v1beta1 are not supported

@@ -40,27 +40,27 @@ fn json_has_times_and_ids() {
     {
       "items": [
         {
+          "namespace": "shop",
+          "name": "deployment-web-ingress",
           "lines": [
             {
               "change": "uncovered",
-              "connection": "c439ee66b",
-              "count": 4,
-              "declaredBy": [],
+              "what": "uncovered",
               "direction": "Ingress",
-              "id": "u986z0k",
-              "lastSeen": "2026-09-02T03:30:07Z",
-              "nextStep": "the server never answered; if it should, allow all nodes: kubectl netenf allow u986z0k",
-              "notes": [],
               "peer": "node/n2",
               "port": "8080/TCP",
-              "provenance": null,
-              "reason": "Unanswered",
               "rule": null,
-              "what": "uncovered"
+              "id": "u986z0k",
+              "connection": "c439ee66b",
+              "reason": "Unanswered",
+              "count": 4,
+              "lastSeen": "2026-09-02T03:30:07Z",
+              "provenance": null,
+              "declaredBy": [],
+              "notes": [],
+              "nextStep": "the server never answered; if it should, allow all nodes: kubectl netenf allow u986z0k"
             }
-          ],
-          "name": "deployment-web-ingress",
-          "namespace": "shop"
+          ]
         }
       ]
     }
@@ -345,25 +345,25 @@ fn connectivity_compares_two_folders() {
     {
       "items": [
         {
-          "after": [
-            {
-              "port": 443,
-              "protocol": "TCP"
-            }
-          ],
-          "before": [],
           "change": "added",
           "from": {
             "kind": "Deployment",
-            "name": "web",
-            "namespace": "shop"
+            "namespace": "shop",
+            "name": "web"
           },
           "to": {
             "addresses": [
               "203.0.113.7/32",
               "203.0.113.8/31"
             ]
-          }
+          },
+          "before": [],
+          "after": [
+            {
+              "protocol": "TCP",
+              "port": 443
+            }
+          ]
         }
       ],
       "leftOut": []

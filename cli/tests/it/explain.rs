@@ -225,152 +225,152 @@ fn json_has_rules_and_peers() {
     {
       "items": [
         {
-          "egress": {
-            "default": "deny",
+          "workload": {
+            "kind": "Deployment",
+            "namespace": "shop",
+            "name": "api"
+          },
+          "istio": [],
+          "ingress": {
             "isolatedBy": [
               {
                 "kind": "WorkloadNetworkPolicyProposal",
-                "name": "deployment-api-egress",
-                "namespace": "shop"
+                "namespace": "shop",
+                "name": "deployment-api-ingress"
+              }
+            ],
+            "default": "deny",
+            "rules": [
+              {
+                "tier": "NetworkPolicy",
+                "policy": {
+                  "kind": "WorkloadNetworkPolicyProposal",
+                  "namespace": "shop",
+                  "name": "deployment-api-ingress"
+                },
+                "rule": 0,
+                "action": "Accept",
+                "peers": [
+                  "pods app=prometheus in monitoring"
+                ],
+                "ports": [
+                  "9102/TCP"
+                ],
+                "allPods": true,
+                "asked": true
+              },
+              {
+                "tier": "NetworkPolicy",
+                "policy": {
+                  "kind": "WorkloadNetworkPolicyProposal",
+                  "namespace": "shop",
+                  "name": "deployment-api-ingress"
+                },
+                "rule": 1,
+                "action": "Accept",
+                "peers": [
+                  "pods app=web in shop"
+                ],
+                "ports": [
+                  "8080/TCP"
+                ],
+                "allPods": true,
+                "asked": true
               }
             ],
             "monitoring": null,
             "peers": [
               {
-                "allPods": true,
                 "kind": "StatefulSet",
-                "name": "db",
-                "namespace": "shop",
+                "namespace": "monitoring",
+                "name": "prometheus",
                 "ports": [
                   {
-                    "port": 5432,
-                    "protocol": "TCP"
+                    "protocol": "TCP",
+                    "port": 9102
                   }
-                ]
+                ],
+                "allPods": true
+              },
+              {
+                "kind": "Deployment",
+                "namespace": "shop",
+                "name": "web",
+                "ports": [
+                  {
+                    "protocol": "TCP",
+                    "port": 8080
+                  }
+                ],
+                "allPods": true
               }
             ],
+            "unknownPeers": []
+          },
+          "egress": {
+            "isolatedBy": [
+              {
+                "kind": "WorkloadNetworkPolicyProposal",
+                "namespace": "shop",
+                "name": "deployment-api-egress"
+              }
+            ],
+            "default": "deny",
             "rules": [
               {
+                "tier": "NetworkPolicy",
+                "policy": {
+                  "kind": "WorkloadNetworkPolicyProposal",
+                  "namespace": "shop",
+                  "name": "deployment-api-egress"
+                },
+                "rule": 0,
                 "action": "Accept",
-                "allPods": true,
-                "asked": true,
                 "peers": [
                   "pods k8s-app=kube-dns in kube-system"
                 ],
-                "policy": {
-                  "kind": "WorkloadNetworkPolicyProposal",
-                  "name": "deployment-api-egress",
-                  "namespace": "shop"
-                },
                 "ports": [
                   "53/TCP",
                   "53/UDP"
                 ],
-                "rule": 0,
-                "tier": "NetworkPolicy"
+                "allPods": true,
+                "asked": true
               },
               {
+                "tier": "NetworkPolicy",
+                "policy": {
+                  "kind": "WorkloadNetworkPolicyProposal",
+                  "namespace": "shop",
+                  "name": "deployment-api-egress"
+                },
+                "rule": 1,
                 "action": "Accept",
-                "allPods": true,
-                "asked": true,
                 "peers": [
                   "pods app=db in shop"
                 ],
-                "policy": {
-                  "kind": "WorkloadNetworkPolicyProposal",
-                  "name": "deployment-api-egress",
-                  "namespace": "shop"
-                },
                 "ports": [
                   "5432/TCP"
                 ],
-                "rule": 1,
-                "tier": "NetworkPolicy"
-              }
-            ],
-            "unknownPeers": []
-          },
-          "ingress": {
-            "default": "deny",
-            "isolatedBy": [
-              {
-                "kind": "WorkloadNetworkPolicyProposal",
-                "name": "deployment-api-ingress",
-                "namespace": "shop"
+                "allPods": true,
+                "asked": true
               }
             ],
             "monitoring": null,
             "peers": [
               {
-                "allPods": true,
                 "kind": "StatefulSet",
-                "name": "prometheus",
-                "namespace": "monitoring",
-                "ports": [
-                  {
-                    "port": 9102,
-                    "protocol": "TCP"
-                  }
-                ]
-              },
-              {
-                "allPods": true,
-                "kind": "Deployment",
-                "name": "web",
                 "namespace": "shop",
+                "name": "db",
                 "ports": [
                   {
-                    "port": 8080,
-                    "protocol": "TCP"
+                    "protocol": "TCP",
+                    "port": 5432
                   }
-                ]
-              }
-            ],
-            "rules": [
-              {
-                "action": "Accept",
-                "allPods": true,
-                "asked": true,
-                "peers": [
-                  "pods app=prometheus in monitoring"
                 ],
-                "policy": {
-                  "kind": "WorkloadNetworkPolicyProposal",
-                  "name": "deployment-api-ingress",
-                  "namespace": "shop"
-                },
-                "ports": [
-                  "9102/TCP"
-                ],
-                "rule": 0,
-                "tier": "NetworkPolicy"
-              },
-              {
-                "action": "Accept",
-                "allPods": true,
-                "asked": true,
-                "peers": [
-                  "pods app=web in shop"
-                ],
-                "policy": {
-                  "kind": "WorkloadNetworkPolicyProposal",
-                  "name": "deployment-api-ingress",
-                  "namespace": "shop"
-                },
-                "ports": [
-                  "8080/TCP"
-                ],
-                "rule": 1,
-                "tier": "NetworkPolicy"
+                "allPods": true
               }
             ],
             "unknownPeers": []
-          },
-          "istio": [],
-          "workload": {
-            "kind": "Deployment",
-            "name": "api",
-            "namespace": "shop"
           }
         }
       ],

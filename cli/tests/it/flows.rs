@@ -358,8 +358,8 @@ fn groups_count_connections() {
     insta::assert_snapshot!(environment.run("flows --group --input-file later.jsonl -o json"), @r#"
     exit 0
     ----- stdout -----
-    {"count":3,"deniedBy":null,"destination":{"kind":"Deployment","name":"api","namespace":"shop"},"firstSeen":"2026-09-02T12:00:10Z","lastSeen":"2026-09-02T12:02:10Z","port":8080,"protocol":"TCP","source":{"kind":"Deployment","name":"web","namespace":"shop"},"verdict":"ALLOWED"}
-    {"count":3,"deniedBy":null,"destination":{"kind":"Deployment","name":"cache","namespace":"shop"},"firstSeen":"2026-09-02T12:00:00Z","lastSeen":"2026-09-02T12:02:00Z","port":6379,"protocol":"TCP","source":{"kind":"Deployment","name":"web","namespace":"shop"},"verdict":"ALLOWED"}
+    {"source":{"kind":"Deployment","namespace":"shop","name":"web"},"destination":{"kind":"Deployment","namespace":"shop","name":"api"},"protocol":"TCP","port":8080,"verdict":"ALLOWED","count":3,"firstSeen":"2026-09-02T12:00:10Z","lastSeen":"2026-09-02T12:02:10Z","deniedBy":null}
+    {"source":{"kind":"Deployment","namespace":"shop","name":"web"},"destination":{"kind":"Deployment","namespace":"shop","name":"cache"},"protocol":"TCP","port":6379,"verdict":"ALLOWED","count":3,"firstSeen":"2026-09-02T12:00:00Z","lastSeen":"2026-09-02T12:02:00Z","deniedBy":null}
     "#);
     insta::assert_snapshot!(environment.run(&format!("{LATER} --group --last 1")), @"
     exit 2

@@ -104,6 +104,8 @@ fn json_is_a_list_of_api_objects() {
     insta::assert_snapshot!(list, @r#"
     {
       "apiVersion": "v1",
+      "kind": "List",
+      "metadata": {},
       "items": [
         {
           "apiVersion": "networkenforcer.kubewarden.io/v1alpha1",
@@ -114,6 +116,10 @@ fn json_is_a_list_of_api_objects() {
           },
           "spec": {
             "backend": "kubernetes",
+            "targetRef": {
+              "kind": "StatefulSet",
+              "name": "prometheus"
+            },
             "direction": "Egress",
             "kubernetes": {
               "egress": [
@@ -174,10 +180,6 @@ fn json_is_a_list_of_api_objects() {
               "policyTypes": [
                 "Egress"
               ]
-            },
-            "targetRef": {
-              "kind": "StatefulSet",
-              "name": "prometheus"
             }
           },
           "status": {
@@ -190,77 +192,75 @@ fn json_is_a_list_of_api_objects() {
                 "type": "Stable"
               }
             ],
-            "lastNewRule": "2026-09-01T08:00:04Z",
-            "learnedSince": "2026-09-01T08:00:00Z",
+            "selector": {
+              "matchLabels": {
+                "app": "prometheus"
+              }
+            },
             "ruleCount": 3,
             "rules": [
               {
-                "count": 14,
-                "example": {
-                  "destination": "api-6f5d9c7d8-4tsvd",
-                  "source": "prometheus-0"
-                },
-                "firstSeen": "2026-09-01T08:00:04Z",
-                "lastSeen": "2026-09-02T09:21:04Z",
                 "peer": {
                   "kind": "Deployment",
-                  "name": "api",
-                  "namespace": "shop"
+                  "namespace": "shop",
+                  "name": "api"
                 },
                 "port": 9102,
                 "protocol": "TCP",
-                "provenance": "observed",
                 "selector": {
                   "matchLabels": {
                     "app": "api"
                   }
                 },
+                "provenance": "observed",
+                "count": 14,
+                "firstSeen": "2026-09-01T08:00:04Z",
+                "lastSeen": "2026-09-02T09:21:04Z",
                 "services": [
                   "direct"
-                ]
+                ],
+                "example": {
+                  "source": "prometheus-0",
+                  "destination": "api-6f5d9c7d8-4tsvd"
+                }
               },
               {
-                "count": 0,
                 "peer": {
                   "kind": "Dns",
                   "namespace": "kube-system"
                 },
                 "port": 53,
                 "protocol": "TCP",
-                "provenance": "infrastructure",
                 "selector": {
                   "matchLabels": {
                     "k8s-app": "kube-dns"
                   }
-                }
+                },
+                "provenance": "infrastructure",
+                "count": 0
               },
               {
-                "count": 0,
                 "peer": {
                   "kind": "Dns",
                   "namespace": "kube-system"
                 },
                 "port": 53,
                 "protocol": "UDP",
-                "provenance": "infrastructure",
                 "selector": {
                   "matchLabels": {
                     "k8s-app": "kube-dns"
                   }
-                }
+                },
+                "provenance": "infrastructure",
+                "count": 0
               }
             ],
-            "selector": {
-              "matchLabels": {
-                "app": "prometheus"
-              }
-            },
-            "uncoveredCount": 0
+            "uncoveredCount": 0,
+            "learnedSince": "2026-09-01T08:00:00Z",
+            "lastNewRule": "2026-09-01T08:00:04Z"
           }
         }
-      ],
-      "kind": "List",
-      "metadata": {}
+      ]
     }
     "#);
     let empty = environment.run_ok("get -n nowhere -o json --dir policies");

@@ -270,17 +270,17 @@ fn json_counts_add_up_to_received() {
     exit 0
     ----- stdout -----
     {
-      "errors": 0,
-      "learned": 236,
-      "lost": 0,
       "received": 389,
+      "learned": 236,
       "skipped": {
         "Denied": 1,
         "NodeLocal": 7,
         "Reply": 130
       },
       "uncovered": 15,
-      "violations": 0
+      "violations": 0,
+      "errors": 0,
+      "lost": 0
     }
     ----- stderr -----
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source

@@ -183,51 +183,51 @@ fn json_has_the_preflight() {
     {
       "items": [
         {
-          "mode": "protect",
-          "name": "statefulset-prometheus-egress",
           "namespace": "monitoring",
+          "name": "statefulset-prometheus-egress",
+          "mode": "protect",
           "preflight": [
             {
-              "details": [],
-              "hint": null,
               "item": "window",
+              "result": "pass",
               "message": "window 25h >= 24h",
-              "result": "pass"
+              "hint": null,
+              "details": []
             },
             {
-              "details": [],
-              "hint": null,
               "item": "quiet",
+              "result": "pass",
               "message": "0 new rules in the last 1h of recorded traffic",
-              "result": "pass"
+              "hint": null,
+              "details": []
             },
             {
-              "details": [],
-              "hint": null,
               "item": "uncovered",
+              "result": "pass",
               "message": "uncovered: 0",
-              "result": "pass"
+              "hint": null,
+              "details": []
             },
             {
-              "details": [],
-              "hint": null,
               "item": "traffic",
+              "result": "pass",
               "message": "recorded connections that would be denied: 0",
-              "result": "pass"
+              "hint": null,
+              "details": []
             },
             {
-              "details": [],
-              "hint": null,
               "item": "enforcer",
+              "result": "warn",
               "message": "enforcer: the objects contain no network plugin known to enforce policies",
-              "result": "warn"
+              "hint": null,
+              "details": []
             },
             {
-              "details": [],
-              "hint": null,
               "item": "dns",
+              "result": "pass",
               "message": "DNS is allowed",
-              "result": "pass"
+              "hint": null,
+              "details": []
             }
           ]
         }

@@ -31,73 +31,73 @@ fn counts_every_observation_once() {
     exit 0
     ----- stdout -----
     {
-      "cut": {
-        "edges": 0,
-        "nodes": 0,
-        "unplaced": 0
-      },
-      "errors": 0,
-      "learned": 236,
-      "lost": 0,
-      "namespaces": [
-        {
-          "name": "kube-system",
-          "next": null,
-          "openPods": 1,
-          "state": "open",
-          "undecided": 0,
-          "until": null
-        },
-        {
-          "name": "monitoring",
-          "next": "monitor",
-          "openPods": 1,
-          "state": "open",
-          "undecided": 0,
-          "until": null
-        },
-        {
-          "name": "shop",
-          "next": "monitor",
-          "openPods": 3,
-          "state": "open",
-          "undecided": 3,
-          "until": null
-        }
-      ],
-      "nodes": {},
       "received": 389,
+      "learned": 236,
       "skipped": {
         "Denied": 1,
         "NodeLocal": 7,
         "Reply": 130
       },
       "uncovered": 15,
+      "violations": 0,
+      "errors": 0,
+      "lost": 0,
+      "namespaces": [
+        {
+          "name": "kube-system",
+          "state": "open",
+          "until": null,
+          "undecided": 0,
+          "openPods": 1,
+          "next": null
+        },
+        {
+          "name": "monitoring",
+          "state": "open",
+          "until": null,
+          "undecided": 0,
+          "openPods": 1,
+          "next": "monitor"
+        },
+        {
+          "name": "shop",
+          "state": "open",
+          "until": null,
+          "undecided": 3,
+          "openPods": 3,
+          "next": "monitor"
+        }
+      ],
+      "window": {
+        "first": "2026-09-01T08:00:00Z",
+        "last": "2026-09-02T09:21:05Z",
+        "recordedSeconds": 91265
+      },
+      "nodes": {},
       "unplaced": [
         {
-          "count": 4,
+          "subject": {
+            "kind": "CronJob",
+            "namespace": "shop",
+            "name": "report"
+          },
           "direction": "Egress",
           "peer": {
             "kind": "StatefulSet",
-            "name": "db",
             "namespace": "shop",
+            "name": "db",
             "service": "svc/db"
           },
           "port": 5432,
           "protocol": "TCP",
           "reason": "UnknownOwner",
-          "subject": {
-            "kind": "CronJob",
-            "name": "report",
-            "namespace": "shop"
-          }
+          "count": 4
         }
       ],
-      "violations": 0,
-      "window": {
-        "first": "2026-09-01T08:00:00Z",
-        "last": "2026-09-02T09:21:05Z",
-        "recordedSeconds": 91265
+      "cut": {
+        "edges": 0,
+        "unplaced": 0,
+        "nodes": 0
       }
     }
     "#);

@@ -51,35 +51,35 @@ fn lists_the_violations_of_policies() {
     {
       "items": [
         {
-          "action": "monitor",
-          "connection": "cf3be91c9",
-          "count": 3,
-          "decidedBy": {
-            "kind": "WorkloadNetworkPolicy",
-            "name": "deployment-web-egress",
+          "id": "vf760ecfd",
+          "direction": "Egress",
+          "source": {
+            "kind": "Deployment",
             "namespace": "shop",
-            "tier": "NetworkPolicy"
+            "name": "web"
           },
           "dest": {
             "kind": "Deployment",
-            "name": "cache",
-            "namespace": "shop"
-          },
-          "direction": "Egress",
-          "dstPort": 6379,
-          "firstSeen": "2026-09-02T12:00:00Z",
-          "id": "vf760ecfd",
-          "lastSeen": "2026-09-02T12:02:00Z",
-          "policy": {
-            "name": "deployment-web-egress",
-            "namespace": "shop"
+            "namespace": "shop",
+            "name": "cache"
           },
           "protocol": "TCP",
+          "dstPort": 6379,
+          "action": "monitor",
           "reason": "NoRule",
-          "source": {
-            "kind": "Deployment",
-            "name": "web",
-            "namespace": "shop"
+          "decidedBy": {
+            "tier": "NetworkPolicy",
+            "kind": "WorkloadNetworkPolicy",
+            "namespace": "shop",
+            "name": "deployment-web-egress"
+          },
+          "count": 3,
+          "firstSeen": "2026-09-02T12:00:00Z",
+          "lastSeen": "2026-09-02T12:02:00Z",
+          "connection": "cf3be91c9",
+          "policy": {
+            "namespace": "shop",
+            "name": "deployment-web-egress"
           }
         }
       ]

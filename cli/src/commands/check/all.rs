@@ -8,7 +8,7 @@ use super::json::AnswerJson;
 use super::{Args, answer_text};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Items, Sorted, Table, print};
+use crate::output::{self, Items, Table, print};
 
 pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let global = &args.input.with_store(global)?;
@@ -34,7 +34,7 @@ pub(super) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
                 .iter()
                 .map(|(query, answer)| AnswerJson::new(query, answer, &left_out))
                 .collect();
-            output::json(&Sorted(Items { items }))?
+            output::json(&Items { items })?
         }
     })?;
     if cases.is_empty() {

@@ -15,7 +15,7 @@ use super::explain::{self, EdgeJson, edge_json};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::report_diagnostics;
-use crate::output::{self, PortsJson, Sorted, escaped_line, pluralize, print, report};
+use crate::output::{self, PortsJson, escaped_line, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::derivation::{Inputs, lacks_objects, referenced_objects};
 use crate::wiring::policies::PolicyInput;
@@ -143,7 +143,7 @@ fn text(audit: &Audit<'_>) -> String {
     lines.iter().map(|line| escaped_line(line) + "\n").collect()
 }
 
-fn as_json<'a>(audit: &'a Audit<'_>) -> Sorted<Report<'a>> {
+fn as_json<'a>(audit: &'a Audit<'_>) -> Report<'a> {
     let blocked = audit
         .blocked
         .iter()
@@ -153,11 +153,11 @@ fn as_json<'a>(audit: &'a Audit<'_>) -> Sorted<Report<'a>> {
         destination: item.destination.to_string(),
         ports: output::ports_json(&ports(item)),
     });
-    Sorted(Report {
+    Report {
         blocked: blocked.collect(),
         undeclared: undeclared.collect(),
         unchecked: audit.unchecked.iter().map(|edge| edge_json(edge)).collect(),
-    })
+    }
 }
 
 fn ports(item: &Undeclared) -> AllowedTransports {

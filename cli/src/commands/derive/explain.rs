@@ -8,7 +8,7 @@ use netenf_derive::{Derivation, Edge, Evidence, Finding, FindingKind, Policy, Un
 use serde::Serialize;
 
 use crate::error::CommandError;
-use crate::output::{self, Sorted, escaped_line};
+use crate::output::{self, escaped_line};
 
 /// The most places that are printed for one connection.
 const MAX_PLACES: usize = 3;
@@ -87,13 +87,13 @@ pub(super) fn json(
         edge: edge_json(edge),
         uncovered: uncovered.get(&std::ptr::from_ref(edge)).map(|item| item.reason),
     };
-    output::json(&Sorted(Report {
+    output::json(&Report {
         enforcer: derivation.enforcer.name,
         edges: derivation.edges.iter().map(with_reason).collect(),
         gaps: derivation.gaps.iter().map(with_reason).collect(),
         findings: &derivation.findings,
         skipped: &derivation.skipped,
-    }))
+    })
 }
 
 pub(super) fn edge_json(edge: &Edge) -> EdgeJson<'_> {

@@ -16,7 +16,7 @@ use crate::args::GlobalArgs;
 use crate::commands::explain::endpoint_text;
 use crate::commands::explain::json::EndpointJson;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, PortsJson, Sorted, escaped, print, report};
+use crate::output::{self, PortsJson, escaped, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 
@@ -196,7 +196,7 @@ fn as_json(
     left_out: &BTreeSet<&str>,
 ) -> Result<String, CommandError> {
     let items = changes.iter().map(change_json).collect();
-    output::json(&Sorted(Report { items, left_out }))
+    output::json(&Report { items, left_out })
 }
 
 pub(super) fn change_json(change: &ReachabilityChange) -> ChangeJson {

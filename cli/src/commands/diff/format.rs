@@ -10,7 +10,7 @@ use serde::Serialize;
 use super::line::{Change, Line, Rule, RuleJson};
 use super::pair::Pair;
 use crate::error::CommandError;
-use crate::output::{self, Items, Sorted, escaped, markdown_cell};
+use crate::output::{self, Items, escaped, markdown_cell};
 
 /// The least width of the column with the kind of a line.
 const KIND_WIDTH: usize = 9;
@@ -115,7 +115,7 @@ pub(super) fn json(compared: &[(&Pair<'_>, Vec<Line>)]) -> Result<String, Comman
         name: &pair.key.name,
         lines: lines.iter().map(line_json).collect(),
     });
-    output::json(&Sorted(Items { items: items.collect() }))
+    output::json(&Items { items: items.collect() })
 }
 
 fn line_json(line: &Line) -> LineJson<'_> {

@@ -22,7 +22,7 @@ use super::format::markdown_table;
 use super::{Args, Format, no_graph};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Sorted, print, report_advice};
+use crate::output::{self, print, report_advice};
 
 /// The denied connections.
 struct TrafficReport<'a> {
@@ -141,12 +141,12 @@ impl<'a> TrafficReport<'a> {
                 accepted: denied.is_kept_blocked,
             })
         });
-        output::json(&Sorted(TrafficJson {
+        output::json(&TrafficJson {
             recorded: self.recorded,
             denied: self.count(|_| true),
             uncovered: self.count(|item| item.is_some()),
             items: items.collect(),
-        }))
+        })
     }
 
     fn markdown(&self) -> String {

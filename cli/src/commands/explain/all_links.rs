@@ -12,7 +12,7 @@ use serde::Serialize;
 use super::json::LinkJson;
 use super::{UNKNOWN, endpoint_text};
 use crate::error::CommandError;
-use crate::output::{self, BufferedPrinter, Sorted, Table, print, report};
+use crate::output::{self, BufferedPrinter, Table, print, report};
 
 /// How many workloads or namespaces of a group are printed; JSON has all.
 const SHOWN: usize = 2;
@@ -78,7 +78,7 @@ fn add_list(
     let mut is_empty = true;
     for item in items {
         printer.add(if std::mem::take(&mut is_empty) { "[" } else { "," })?;
-        for line in output::json(&Sorted(item))?.trim_end().lines() {
+        for line in output::json(&item)?.trim_end().lines() {
             printer.add("\n    ")?;
             printer.add(line)?;
         }

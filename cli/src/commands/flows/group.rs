@@ -15,7 +15,7 @@ use serde::Serialize;
 
 use super::filter;
 use crate::error::CommandError;
-use crate::output::{self, Sorted, Table};
+use crate::output::{self, Table};
 
 /// What the flows of a group have in common. Groups of denials are listed first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -166,7 +166,7 @@ impl Groups {
                 last_seen: totals.last.and_then(netenf_objects::time::api_time),
                 denied_by: key.by.as_deref(),
             };
-            text.push_str(&output::json_line(&Sorted(record))?);
+            text.push_str(&output::json_line(&record)?);
         }
         Ok(text)
     }

@@ -28,7 +28,7 @@ use crate::wiring::requests::{self, RequestJson};
 /// The output of `-o json`.
 #[derive(Serialize)]
 struct Report<'a> {
-    items: Vec<output::Sorted<preflight_table::PreflightJson<'a>>>,
+    items: Vec<preflight_table::PreflightJson<'a>>,
     connections: Vec<ConnectionJson<'a>>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     waiting: Vec<RequestJson<'a>>,

@@ -7,7 +7,7 @@ use netenf_workflow::Plan;
 use serde::Serialize;
 
 use crate::error::CommandError;
-use crate::output::{self, Items, JsonFormat, Sorted, colored, escaped, print, wrapped};
+use crate::output::{self, Items, JsonFormat, colored, escaped, print, wrapped};
 
 /// The checks of one policy in `-o json`.
 #[derive(Serialize)]
@@ -54,8 +54,8 @@ pub(super) fn print_preflight(
 }
 
 /// The checks of each policy.
-pub(super) fn items_json(plan: &Plan, mode: Mode) -> Vec<Sorted<PreflightJson<'_>>> {
-    plan.checks.iter().map(|(key, checks)| Sorted(object_json(key, checks, mode))).collect()
+pub(super) fn items_json(plan: &Plan, mode: Mode) -> Vec<PreflightJson<'_>> {
+    plan.checks.iter().map(|(key, checks)| object_json(key, checks, mode)).collect()
 }
 
 fn object_json<'a>(key: &'a ResourceKey, checks: &'a [Check], mode: Mode) -> PreflightJson<'a> {

@@ -25,7 +25,7 @@ const REFUSAL: &str = "not ready";
 /// The output of `-o json`.
 #[derive(Serialize)]
 struct Report<'a> {
-    items: Vec<output::Sorted<preflight_table::PreflightJson<'a>>>,
+    items: Vec<preflight_table::PreflightJson<'a>>,
     connections: Vec<ConnectionJson<'a>>,
     namespaces: Vec<OutcomeJson<'a>>,
 }

@@ -15,7 +15,7 @@ use super::namespaces::{self, NamespaceJson};
 use super::{Args, SHOWN, objects, report_problems, suspensions, unexpected_denials};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, JsonFormat, Sorted, escaped, print};
+use crate::output::{self, JsonFormat, escaped, print};
 use crate::wiring::agent_status::{AgentStatus, Flows};
 use crate::wiring::learning_window::LearningWindow;
 use crate::wiring::requests::{self, RequestJson};
@@ -93,7 +93,7 @@ pub(super) fn run(
         unenforced,
     };
     print(&match args.output {
-        Some(JsonFormat::Json) => output::json(&Sorted(status.json()))?,
+        Some(JsonFormat::Json) => output::json(&status.json())?,
         None => {
             let requests = namespaces::requests_text(&status.namespaces, &status.requests);
             namespaces::text(&status.namespaces) + &requests + &status.text()

@@ -7,7 +7,7 @@ use netenf_workflow::ConnectionKey;
 use serde::Serialize;
 
 use super::connection_of;
-use crate::output::{Items, Sorted};
+use crate::output::Items;
 
 /// A violation of one of our policies, or a denial by a policy of others.
 #[derive(Serialize)]
@@ -41,7 +41,7 @@ struct AcknowledgedJson<'a> {
 pub(super) fn list<'a>(
     entries: &'a [ListedViolation<'_>],
     denials: &'a [Violation],
-) -> Items<Sorted<ViolationJson<'a>>> {
+) -> Items<ViolationJson<'a>> {
     let ours = entries.iter().map(|entry| {
         let key = entry.policy.object.key();
         ViolationJson {
@@ -69,5 +69,5 @@ pub(super) fn list<'a>(
             ours: Some(false),
         }
     });
-    Items { items: ours.chain(others).map(Sorted).collect() }
+    Items { items: ours.chain(others).collect() }
 }

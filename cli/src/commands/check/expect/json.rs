@@ -8,7 +8,7 @@ use serde::Serialize;
 use super::{Checked, count_failed};
 use crate::commands::check::json::{DecisionJson, json_verdict};
 use crate::commands::check::verdict_name;
-use crate::output::{PortsJson, Sorted, ports_json};
+use crate::output::{PortsJson, ports_json};
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -43,11 +43,11 @@ struct Item<'a> {
 struct Example<'a> {
     from: String,
     to: String,
-    ports: Sorted<Vec<PortsJson>>,
+    ports: Vec<PortsJson>,
     verdict: &'static str,
     doubt: Option<&'a str>,
-    egress: Option<Sorted<DecisionJson>>,
-    ingress: Option<Sorted<DecisionJson>>,
+    egress: Option<DecisionJson>,
+    ingress: Option<DecisionJson>,
 }
 
 impl<'a> Report<'a> {
@@ -100,11 +100,11 @@ impl<'a> Example<'a> {
         Self {
             from: endpoint_name(&example.client),
             to: endpoint_name(&example.server),
-            ports: Sorted(ports_json(&example.ports.clone().into())),
+            ports: ports_json(&example.ports.clone().into()),
             verdict: json_verdict(example.verdict),
             doubt: example.doubt.as_deref(),
-            egress: explanation.map(|both| Sorted(DecisionJson::new(&both.egress))),
-            ingress: explanation.map(|both| Sorted(DecisionJson::new(&both.ingress))),
+            egress: explanation.map(|both| DecisionJson::new(&both.egress)),
+            ingress: explanation.map(|both| DecisionJson::new(&both.ingress)),
         }
     }
 }

@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use crate::commands::diff::connectivity::{self, ChangeJson};
 use crate::error::CommandError;
-use crate::output::{self, Sorted, Table};
+use crate::output::{self, Table};
 
 /// The effect of a draft, for output.
 pub(super) struct Report {
@@ -110,7 +110,7 @@ impl Report {
                 declared_by: Some(place),
                 ..denial_json(edge, &declared_peer(&edge.destination), denial)
             });
-        output::json(&Sorted(EffectJson {
+        output::json(&EffectJson {
             recorded: self.effect.recorded,
             denied: denied.collect(),
             declared: declared.collect(),
@@ -118,7 +118,7 @@ impl Report {
             http_policies: self.effect.http_policies.iter().map(ToString::to_string).collect(),
             left_out,
             warnings: &self.warnings,
-        }))
+        })
     }
 
     fn sections(&self) -> impl Iterator<Item = Section> {
