@@ -42,7 +42,6 @@ struct Facts {
     dry_run: DryRunSupport,
     api_server: Vec<IpAddr>,
     extended_support: Option<ExtendedSupport>,
-    outdated_nodes: Vec<Arc<str>>,
 }
 
 // === impl Enforcement ===
@@ -181,11 +180,6 @@ impl Enforcement {
         self.index.read().unwrap_or_else(PoisonError::into_inner).lacks_deep_patterns()
     }
 
-    /// The nodes whose agents enforce policies, and do not know extended rules.
-    pub(crate) fn outdated_nodes(&self) -> Vec<Arc<str>> {
-        self.agents.as_ref().map_or_default(AgentStates::outdated_nodes)
-    }
-
     /// When the namespace that has this name now was created.
     pub(crate) fn namespace_creation(&self, namespace: &str) -> Option<netenf_learn::Timestamp> {
         self.index.read().unwrap_or_else(PoisonError::into_inner).namespace_creation(namespace)
@@ -230,7 +224,6 @@ impl Enforcement {
             dry_run: self.dry_run_support(),
             api_server: self.api_server_with_tunnels(),
             extended_support: self.extended_support(),
-            outdated_nodes: self.outdated_nodes(),
         };
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
         let has_changed = *last != new;

@@ -155,7 +155,7 @@ nodeAgent:
   stateDirectory: /run/network-enforcer
   # With enforce: mount the node's /proc read-only, to find the addresses of pods before the kubelet publishes them.
   readProc: true
-  # With enforce: in an upgrade, the new agent of a node takes over before the old one ends. Turn it off for an image before 0.2.0.
+  # With enforce: in an upgrade, the new agent of a node takes over before the old one ends.
   takeOver: true
   # Accept the reports of a node agent only for the node of its token. Turn it off for an image that sends none.
   requireToken: true

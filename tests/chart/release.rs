@@ -148,7 +148,7 @@ fn a_released_chart_is_upgraded_with_its_objects_and_certificates() {
     assert_eq!(controller["spec"]["replicas"], 2);
 
     let has = |flag| cluster.kubectl("get -n=netenf configmaps,deployments -o=json").contains(flag);
-    assert_eq!([has("node-agent-account"), has("token-optional-until")], [true, false]);
+    assert!(has("node-agent-account"));
     cluster.install(&format!("{values} nodeAgent.requireToken=false")).unwrap();
     assert!(!has("node-agent-account"));
 }

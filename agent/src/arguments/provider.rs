@@ -79,10 +79,6 @@ pub(crate) struct ProviderArguments {
     #[arg(long, env = "NETENF_NODE_AGENT_ACCOUNT")]
     node_agent_account: Option<ObjectName>,
 
-    /// Time until which node agents of an earlier version may connect without a token
-    #[arg(long, env = "NETENF_NODE_AGENT_TOKEN_OPTIONAL_UNTIL", requires = "node_agent_account")]
-    node_agent_token_optional_until: Option<jiff::Timestamp>,
-
     /// Address for the reports of `netenf-agent node --sockets`, beside cilium, calico or istio
     #[arg(long, env = "NETENF_SOCKETS_BIND_ADDRESS", requires_all = ["provider_name", "sockets_tls_cert_dir"])]
     sockets_bind_address: Option<ListenAddress>,
@@ -185,13 +181,7 @@ impl ProviderArguments {
 
     fn node_tokens(&self) -> Option<Arc<NodeTokens>> {
         let account = self.node_agent_account.as_ref();
-        account.map(|account| {
-            Arc::new(NodeTokens::new(
-                &account.namespace,
-                &account.name,
-                self.node_agent_token_optional_until,
-            ))
-        })
+        account.map(|account| Arc::new(NodeTokens::new(&account.namespace, &account.name)))
     }
 
     fn hubble(&self) -> anyhow::Result<Client> {

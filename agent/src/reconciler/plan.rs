@@ -58,8 +58,6 @@ struct ClusterState {
     api_server_with_tunnels: Vec<IpAddr>,
     extended_support: Option<ExtendedSupport>,
     lacks_deep_patterns: bool,
-    /// The nodes whose agents do not know extended rules.
-    outdated_nodes: Vec<Arc<str>>,
 }
 
 /// The locked cache, while the steps for one key are planned.
@@ -189,7 +187,6 @@ impl Reconciler {
                 companion: kinds.find_map(|kind| cache.native_policy(kind, key)).as_ref(),
                 companion_refusal: cluster.companion_refusal.as_deref(),
                 has_dns_proxy: cluster.has_dns_proxy,
-                outdated_nodes: &cluster.outdated_nodes,
             },
             reach: cluster.reach.as_ref(),
             missed_pods: &cluster.missed_pods,
@@ -222,7 +219,6 @@ impl Reconciler {
             api_server_with_tunnels: self.enforcement.api_server_with_tunnels(),
             extended_support: self.enforcement.extended_support(),
             lacks_deep_patterns: self.enforcement.lacks_deep_patterns(),
-            outdated_nodes: self.enforcement.outdated_nodes(),
             nodes,
             bypassed_by,
             reach: policy.and_then(|policy| self.enforcement.reach(policy)),

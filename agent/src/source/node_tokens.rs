@@ -10,18 +10,13 @@ use tonic::Status;
 /// Accepts the tokens of the pods of one `ServiceAccount`.
 pub(crate) struct NodeTokens {
     user: String,
-    optional_until: Option<jiff::Timestamp>,
     reviewer: OnceLock<AccessReviewer>,
 }
 
 impl NodeTokens {
-    pub(crate) fn new(
-        namespace: &str,
-        account: &str,
-        optional_until: Option<jiff::Timestamp>,
-    ) -> Self {
+    pub(crate) fn new(namespace: &str, account: &str) -> Self {
         let user = format!("system:serviceaccount:{namespace}:{account}");
-        Self { user, optional_until, reviewer: OnceLock::new() }
+        Self { user, reviewer: OnceLock::new() }
     }
 
     /// Sets the client that reviews the tokens.
@@ -38,10 +33,6 @@ impl fmt::Debug for NodeTokens {
 
 #[tonic::async_trait]
 impl Authenticator for NodeTokens {
-    fn requires_token(&self) -> bool {
-        self.optional_until.is_none_or(|until| until <= jiff::Timestamp::now())
-    }
-
     async fn node_of(&self, token: &str) -> Result<String, Status> {
         let reviewer = self.reviewer.get().ok_or_else(|| Status::unavailable("starting"))?;
         match reviewer.review_pod_token(token, TOKEN_AUDIENCE).await {

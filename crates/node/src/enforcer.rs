@@ -391,9 +391,7 @@ impl Shared {
         view.generation = stamp.generation.far_ahead();
         if has_running_writer() {
             self.denials.fail_open().follows_gap = false;
-            if stamp.writer.is_some() {
-                view.names_due = self.started.elapsed() + NAMES_DELAY;
-            }
+            view.names_due = self.started.elapsed() + NAMES_DELAY;
         }
     }
 
@@ -417,11 +415,9 @@ impl Shared {
     }
 }
 
-/// Only for an agent without queues. One before 0.2.0 does not name its own, so any counts.
+/// Only for an agent without queues.
 fn has_running_writer() -> bool {
-    let used = queue::used_numbers();
-    table::read_stamp()
-        .is_some_and(|stamp| stamp.writer.map_or(!used.is_empty(), |writer| used.contains(&writer)))
+    table::read_stamp().is_some_and(|stamp| queue::used_numbers().contains(&stamp.writer))
 }
 
 fn unchecked_networks(config: &Config) -> Vec<IpNet> {

@@ -47,11 +47,6 @@ sockets-tls-cert-dir: /etc/network-enforcer/sockets
 {{- end }}
 {{- if and (or $settings.sockets (and $settings.isNode (ne $settings.tlsMode "insecure"))) (ne (toString .Values.nodeAgent.requireToken) "false") }}
 {{- $name := include "netenf.name" (list . "node-agent") }}
-{{- /* Node agents that run without a token keep reporting until the DaemonSet has replaced them. */}}
-{{- $running := lookup "apps/v1" "DaemonSet" .Release.Namespace $name }}
-{{- if and $running (not (contains "netenf-node-reports" (toJson $running.spec))) }}
-node-agent-token-optional-until: {{ dateInZone "2006-01-02T15:04:05Z" (now | dateModify "+1h") "UTC" | quote }}
-{{- end }}
 node-agent-account: {{ print .Release.Namespace "/" $name | quote }}
 {{- end }}
 {{- if $settings.receiver }}

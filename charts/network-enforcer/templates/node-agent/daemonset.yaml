@@ -111,7 +111,6 @@ spec:
         - name: NODE_NAME
           valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
         {{- if ne $settings.tlsMode "insecure" }}
-        # An older image would refuse the flag.
         - {name: NETENF_PROVIDER_TOKEN_FILE, value: /var/run/network-enforcer/token}
         {{- end }}
         {{- if $values.reportDrops }}

@@ -32,7 +32,6 @@ struct Run {
     streams: usize,
     /// The `resourceVersion` up to which it enforces NetworkPolicies.
     version: Option<u64>,
-    has_extended_rules: bool,
     sees_drops: bool,
     resolver: Option<IpAddr>,
 }
@@ -53,14 +52,6 @@ impl AgentStates {
             Some((node.clone(), runs.values().filter_map(|run| run.version).min()?))
         });
         silent.chain(reported).collect()
-    }
-
-    /// The nodes whose agents enforce policies, and do not know extended rules.
-    pub fn outdated_nodes(&self) -> Vec<Arc<str>> {
-        let is_outdated = |run: &Run| run.version.is_some() && !run.has_extended_rules;
-        let state = self.lock();
-        let outdated = state.nodes.iter().filter(|(_, runs)| runs.values().any(is_outdated));
-        outdated.map(|(node, _)| node.clone()).collect()
     }
 
     /// For each node, whether its agent enforces policies or reports what others drop.
@@ -101,7 +92,6 @@ impl AgentStates {
         let Some(run) = runs.and_then(|runs| runs.get_mut(&report.run)) else { return };
         if let Some(version) = report.policy_version {
             run.version = (version > 0).then_some(version);
-            run.has_extended_rules = report.enforces_extended_rules;
         }
         run.sees_drops = report.sees_drops;
         let resolver = report.local_resolver.parse().ok();
@@ -152,21 +142,19 @@ mod tests {
     use super::*;
 
     /// After the letter of a run, `+` connects, `-` disconnects, `.` reports, and a number is a version.
-    /// The run `a` has no extended rules.
     #[rstest]
-    #[case::newer("a8", Some(8), true)]
-    #[case::report("a.", Some(7), true)]
-    #[case::fault("a0", None, false)]
-    #[case::broken_stream("a-", Some(7), true)]
-    #[case::next_stream_comes_first("a+ a- b+ b0", Some(7), true)]
-    #[case::next_agent_only_observes("a- b+ b.", None, false)]
-    #[case::two_agents("b+ b8 a. b.", Some(7), true)]
-    #[case::upgraded("b+ b8 a. a-", Some(8), false)]
-    #[case::failed_upgrade("b+ b0 b-", Some(7), true)]
+    #[case::newer("a8", Some(8))]
+    #[case::report("a.", Some(7))]
+    #[case::fault("a0", None)]
+    #[case::broken_stream("a-", Some(7))]
+    #[case::next_stream_comes_first("a+ a- b+ b0", Some(7))]
+    #[case::next_agent_only_observes("a- b+ b.", None)]
+    #[case::two_agents("b+ b8 a. b.", Some(7))]
+    #[case::upgraded("b+ b8 a. a-", Some(8))]
+    #[case::failed_upgrade("b+ b0 b-", Some(7))]
     fn a_version_lasts_while_its_agent_enforces(
         #[case] events: &str,
         #[case] expected: Option<u64>,
-        #[case] is_outdated: bool,
     ) {
         let (agents, start) = (AgentStates::default(), Instant::now());
         agents.restart(start);
@@ -175,7 +163,6 @@ mod tests {
                 node: "n1".to_owned(),
                 run: run.to_owned(),
                 policy_version: event.parse().ok(),
-                enforces_extended_rules: run != "a",
                 ..ReportEdgesRequest::default()
             };
             match event {
@@ -188,6 +175,5 @@ mod tests {
         assert_eq!(at(start), [("n1".into(), expected.unwrap_or(0)), ("n2".into(), 0)].into());
         let later = expected.map(|version| ("n1".into(), version));
         assert_eq!(at(start + UNAVAILABLE_AFTER), later.into_iter().collect());
-        assert_eq!(agents.outdated_nodes().len(), usize::from(is_outdated));
     }
 }

@@ -12,11 +12,6 @@ pub const TOKEN_AUDIENCE: &str = "netenf-node-reports";
 /// Checks the tokens of node agents.
 #[tonic::async_trait]
 pub trait Authenticator: fmt::Debug + Send + Sync {
-    /// Whether an agent without a token is refused.
-    fn requires_token(&self) -> bool {
-        true
-    }
-
     /// The node of the pod that the token belongs to.
     async fn node_of(&self, token: &str) -> Result<String, Status>;
 }

@@ -6,7 +6,7 @@ use netenf_proto::netenf::v1::{ReportEdgesRequest, ReportEdgesResponse, Starting
 use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::{Code, Status};
+use tonic::Status;
 
 use crate::live::client::{StreamReader, keep_connected};
 use crate::live::connection::Connection;
@@ -37,8 +37,6 @@ struct Sender<'a, Q> {
     queue: &'a Q,
     token_file: Option<&'a Path>,
     state: &'a watch::Sender<State>,
-    /// False for one stream after a refusal: an older controller takes no versions of policies.
-    sends_versions: bool,
 }
 
 /// Sends reports to the controller at `target`, and connects again after each failure. The state is
@@ -51,8 +49,7 @@ pub async fn send(
 ) -> ! {
     state.send_replace(State::Connecting);
     let on_failure = |failure| set_state(state, State::Failed(failure));
-    keep_connected(Sender { queue, token_file, state, sends_versions: true }, target, on_failure)
-        .await
+    keep_connected(Sender { queue, token_file, state }, target, on_failure).await
 }
 
 // === impl Sender ===
@@ -74,7 +71,7 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             while let Ok(permit) = requests.reserve().await {
                 let report = tokio::select! {
                     biased;
-                    report = self.queue.next_state(state.as_ref()), if self.sends_versions => report,
+                    report = self.queue.next_state(state.as_ref()) => report,
                     report = self.queue.next_after(sequence) => report,
                 };
                 sequence = sequence.max(report.sequence);
@@ -99,12 +96,10 @@ impl<Q: ReportQueue> StreamReader for Sender<'_, Q> {
             }
             Err(Status::unavailable("the stream ended"))
         };
-        let Err(status): Result<!, Status> = tokio::select! {
+        tokio::select! {
             result = sending => result,
             result = receiving => result,
-        };
-        self.sends_versions = status.code() != Code::InvalidArgument;
-        Err(status)
+        }
     }
 }
 

@@ -178,10 +178,8 @@ impl NodeFlows for Service {
         let certified_node = certificates.and_then(|all| all.first().and_then(certified_node));
         let token = token(request.metadata()).map(str::to_owned);
         let token_node = match &self.authenticator {
-            Some(authenticator) if token.is_ok() || authenticator.requires_token() => {
-                Some(authenticator.node_of(&token?).await?)
-            }
-            Some(_) | None => None,
+            Some(authenticator) => Some(authenticator.node_of(&token?).await?),
+            None => None,
         };
         let (answers, acknowledgements) = mpsc::channel(1);
         let stream = Stream {

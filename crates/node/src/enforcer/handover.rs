@@ -3,9 +3,6 @@
 //! During an upgrade the new agent opens other queues, and points the rules to them in one
 //! transaction. So no packet meets a queue without a reader. The old agent finds the new one in the
 //! table, and writes again only if that ends first.
-//!
-//! An agent before 0.2.0 restores its rules instead. Its verdicts are right too, but its queues end
-//! with it, so the new agent undoes that at once.
 
 use std::time::{Duration, Instant};
 
@@ -28,11 +25,10 @@ impl Handover {
     }
 
     /// Takes the agent that has last written the rules, and the queues that are open.
-    pub(super) fn update(&mut self, writer: Option<u16>, open: &[u16]) {
+    pub(super) fn update(&mut self, writer: u16, open: &[u16]) {
         self.earlier.retain(|number| open.contains(number));
-        self.is_replaced = writer.is_some_and(|writer| {
-            writer != self.own && open.contains(&writer) && !self.earlier.contains(&writer)
-        });
+        self.is_replaced =
+            writer != self.own && open.contains(&writer) && !self.earlier.contains(&writer);
     }
 
     /// Whether another agent may run.
@@ -48,13 +44,12 @@ mod tests {
     use super::*;
 
     #[rstest]
-    #[case::itself(Some(2), &[1, 2], false)]
-    #[case::older(Some(1), &[1, 2], false)]
-    #[case::released(None, &[1, 2], false)]
-    #[case::newer(Some(3), &[2, 3], true)]
-    #[case::newer_has_ended(Some(3), &[2], false)]
+    #[case::itself(2, &[1, 2], false)]
+    #[case::older(1, &[1, 2], false)]
+    #[case::newer(3, &[2, 3], true)]
+    #[case::newer_has_ended(3, &[2], false)]
     fn only_a_newer_agent_that_runs_replaces_this_one(
-        #[case] writer: Option<u16>,
+        #[case] writer: u16,
         #[case] open: &[u16],
         #[case] expected: bool,
     ) {

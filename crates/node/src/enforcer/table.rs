@@ -34,8 +34,8 @@ pub(super) struct Table {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Stamp {
     pub(super) generation: Generation,
-    /// The agent's queue for DNS answers; `None` before 0.2.0.
-    pub(super) writer: Option<u16>,
+    /// The agent's queue for DNS answers.
+    pub(super) writer: u16,
 }
 
 struct Installed {
@@ -47,7 +47,7 @@ struct Installed {
 /// `None` if there is no table.
 pub(super) fn read_stamp() -> Option<Stamp> {
     let key = u32::from_ne_bytes(array(read_set(NAME, GENERATION_SET.name).ok()?.first()?, 0)?);
-    let writer = u16::try_from(key & 0xffff).ok().filter(|writer| *writer != 0);
+    let writer = u16::try_from(key & 0xffff).ok()?;
     Some(Stamp { generation: Generation::of(key), writer })
 }
 
@@ -119,7 +119,7 @@ impl Table {
         let key = view.generation.bits() | u32::from(queues.answers());
         batch.add_elements(GENERATION_SET.name, &[key.to_ne_bytes().into()]);
         batch.commit()?;
-        let stamp = Stamp { generation: view.generation, writer: Some(queues.answers()) };
+        let stamp = Stamp { generation: view.generation, writer: queues.answers() };
         self.installed = Some(Installed { stamp, chains, diverted: Arc::clone(&view.diverted) });
         Ok(())
     }

@@ -1626,7 +1626,7 @@ pub struct ReportEdgesRequest {
     /// message without a window whose `sequence` is 0. The version 0 says that enforcing has a fault.
     #[prost(uint64, optional, tag = "10")]
     pub policy_version: ::core::option::Option<u64>,
-    /// Whether the agent enforces the extended rules of a NetworkPolicy. It is sent with `policy_version`.
+    /// Always true with `policy_version`. During an upgrade, a controller of 0.5 needs it for extended rules.
     #[prost(bool, tag = "11")]
     pub enforces_extended_rules: bool,
     /// The address of the DNS server that pods ask, if the node itself has it. Empty otherwise.

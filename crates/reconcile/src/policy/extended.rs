@@ -1,11 +1,7 @@
 //! The extended rules of a policy: whether they can be enforced, and the companion that holds them.
 
-use std::sync::Arc;
-
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use netenf_api::Mode;
-use netenf_learn::wording::list_some;
-use netenf_policy::ExtendedSupport;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{ExtendedEnforcer, NativePolicy, dns_proxy};
@@ -25,8 +21,6 @@ pub struct ExtendedState<'a> {
     pub companion_refusal: Option<&'a str>,
     /// Whether the enforcer is a Cilium that can send the policy's lookups through its DNS proxy.
     pub has_dns_proxy: bool,
-    /// The nodes whose agents enforce policies, and do not know extended rules.
-    pub outdated_nodes: &'a [Arc<str>],
 }
 
 impl PolicyState<'_> {
@@ -34,8 +28,7 @@ impl PolicyState<'_> {
     /// `NetworkPolicy` would deny too much.
     pub(super) fn obstacle(&self) -> Option<String> {
         let rules = Some(&self.policy.spec.extended_rules).filter(|rules| !rules.is_empty())?;
-        let ExtendedState { enforcer, companion, companion_refusal, outdated_nodes, .. } =
-            self.extended;
+        let ExtendedState { enforcer, companion, companion_refusal, .. } = self.extended;
         let of_enforcer = match enforcer.support {
             None => Some(
                 advice![
@@ -44,11 +37,6 @@ impl PolicyState<'_> {
                 ]
                 .to_string(),
             ),
-            Some(ExtendedSupport::NodeAgent) if !outdated_nodes.is_empty() => Some(format!(
-                "the node agents on {} are too old for extended rules; upgrade them with {}",
-                list_some(outdated_nodes, 3),
-                advice![Subcommand::Install]
-            )),
             Some(support)
                 if support.companion_kind().is_some()
                     && self.find(companion) == StoredObject::Foreign =>

@@ -5,14 +5,8 @@ use tonic::Code;
 
 use super::*;
 
-#[rstest::rstest]
-#[case::after_an_upgrade("2020-01-01T00:00:00Z", Some(Code::Unauthenticated))]
-#[case::during_an_upgrade("2200-01-01T00:00:00Z", None)]
 #[tokio::test(flavor = "multi_thread")]
-async fn a_node_agent_cannot_report_for_another_node(
-    #[case] optional_until: &str,
-    #[case] without_token: Option<Code>,
-) {
+async fn a_node_agent_cannot_report_for_another_node() {
     let (plane, account) = demo_cluster();
     let kubectl =
         |words: &str| plane.admin().kubectl(&words.split(' ').collect::<Vec<_>>()).unwrap();
@@ -35,8 +29,6 @@ async fn a_node_agent_cannot_report_for_another_node(
         "--provider-endpoint=127.0.0.1:0",
         "--provider-tls-mode=insecure",
         "--node-agent-account=netenf/nodes",
-        "--node-agent-token-optional-until",
-        optional_until,
         "--learning-flush-interval=200ms",
     ];
     let agent = Agent::start_with(&account, "one", &flags);
@@ -49,10 +41,10 @@ async fn a_node_agent_cannot_report_for_another_node(
         timeout(TIMEOUT, node.responses.message()).await.unwrap().map(drop)
     };
 
-    assert_eq!(report_for_n1(None).await.err().map(|status| status.code()), without_token);
     let audience = "netenf-node-reports";
     let unbound = kubectl(&format!("-n=netenf create token netenf-agent --audience={audience}"));
     for (token, code) in [
+        (None, Code::Unauthenticated),
         (Some(unbound), Code::Unauthenticated),
         (Some(token("other", "n1", audience)), Code::Unauthenticated),
         (Some(token("nodes", "n1", "other")), Code::Unauthenticated),

@@ -2,6 +2,7 @@ use netenf_api::metadata::{DNS_PROXY_ANNOTATION, EXTENDED_RULES_ANNOTATION, SUSP
 use netenf_api::{Backend, Mode, WorkloadNetworkPolicy};
 use netenf_objects::Enforcer;
 use netenf_objects::istio::DryRunSupport;
+use netenf_policy::ExtendedSupport;
 use netenf_proposals::native_policy::NativePolicyKind;
 use rstest::rstest;
 use serde_json::json;
@@ -106,12 +107,7 @@ fn nothing_is_written_for_a_rule_that_is_not_enforced(
 }
 
 #[test]
-fn nothing_is_written_beside_an_old_node_agent_or_a_foreign_companion() {
-    let outdated_nodes = &["n1".into()];
-    assert_refused(
-        ExtendedState { outdated_nodes, ..enforced_by(ExtendedSupport::NodeAgent) },
-        "Nodes",
-    );
+fn nothing_is_written_beside_a_foreign_companion() {
     let other = NativePolicy {
         kind: NativePolicyKind::CiliumNetworkPolicy,
         ..foreign(Backend::Kubernetes)
