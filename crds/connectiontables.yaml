@@ -28,6 +28,7 @@ spec:
         description: >-
           The connections that the agent has seen from and to a namespace, which kubectl
           netenf checks before protect mode. It enforces nothing, and holds no decisions.
+          Defined by netenf 0.5.0.
         properties:
           spec:
             description: The encoded table.

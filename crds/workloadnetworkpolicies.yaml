@@ -48,7 +48,7 @@ spec:
       openAPIV3Schema:
         description: >-
           The allowed connections of one workload in one direction; others are reported
-          (monitor) or also blocked (protect).
+          (monitor) or also blocked (protect). Defined by netenf 0.5.0.
         properties:
           spec:
             description: The allowed connections of a workload, and what happens to all others.

@@ -7,10 +7,12 @@ use std::mem;
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 use std::time::{Duration, Instant};
 
+use kube::ResourceExt as _;
 use netenf_analysis::neighbors::{Contacts, Directory, Neighbors, ViewerCopy, Visible};
 use netenf_analysis::recorded_traffic::DecodeError;
 use netenf_analysis::recorded_traffic::request::Request;
 use netenf_api::connection_table::NEIGHBORS;
+use netenf_api::metadata::AGENT_VERSION_ANNOTATION;
 use netenf_api::{ConnectionTable, ConnectionTableSpec};
 use netenf_cluster::Kind;
 use netenf_cluster::event::EventRecorder;
@@ -175,9 +177,20 @@ impl NeighborWriter {
             return Err(Cause::NotLeading);
         }
 
+        let mut table = stored
+            .clone()
+            .unwrap_or_else(|| ConnectionTable::new(NEIGHBORS, ConnectionTableSpec::default()));
+        table.spec = spec;
+        table.metadata.namespace = Some(namespace.to_owned());
+        let version = env!("CARGO_PKG_VERSION").to_owned();
+        table.annotations_mut().insert(AGENT_VERSION_ANNOTATION.to_owned(), version);
+
         let written = match stored {
-            Some(stored) if stored.spec == spec => return Ok(()),
-            Some(stored) if stored.spec.version > spec.version => {
+            None => self.writer.create(&table).await,
+            Some(stored) if stored.spec == table.spec && stored.metadata == table.metadata => {
+                return Ok(());
+            }
+            Some(stored) if stored.spec.version > table.spec.version => {
                 tracing::warn!(
                     namespace,
                     error = %DecodeError::Version(stored.spec.version),
@@ -185,12 +198,7 @@ impl NeighborWriter {
                 );
                 return Ok(());
             }
-            Some(stored) => self.writer.replace(&ConnectionTable { spec, ..stored }).await,
-            None => {
-                let mut new = ConnectionTable::new(NEIGHBORS, spec);
-                new.metadata.namespace = Some(namespace.to_owned());
-                self.writer.create(&new).await
-            }
+            Some(_) => self.writer.replace(&table).await,
         };
         written.map(drop).map_err(|error| error.cause)
     }

@@ -1,17 +1,14 @@
-//! Extended rules with a real API server: the companion for Cilium, and parts of an installation that
-//! are too old for them.
+//! Extended rules with a real API server: the companion for Cilium.
 
-use netenf_testkit::background::Background;
 use netenf_testkit::binary::peer_program;
-use netenf_testkit::compatibility::recorded;
-use netenf_testkit::control_plane::{ControlPlane, Options};
+use netenf_testkit::control_plane::Options;
 use serde_json::{Value, json};
 
 use crate::agent::{Agent, account};
 use crate::enforcer::plugin;
 use crate::kubectl::Kubectl;
 use crate::new_plane;
-use crate::objects::{policy, proposal};
+use crate::objects::policy;
 
 pub(crate) const NAME: &str = "deployment-web-egress";
 pub(crate) const POLICY: &str = "wnp/deployment-web-egress";
@@ -64,40 +61,4 @@ fn the_companion_is_there_whenever_the_network_policy_is() {
     kubectl.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
     kubectl.wait("the companion is deleted", |kubectl| kubectl.get(COMPANION).is_none());
     assert_eq!(kubectl.get(NATIVE), None);
-}
-
-#[test]
-fn the_plugin_refuses_an_older_definition() {
-    let definitions = vec![recorded("42a0bf9a").join("cluster/crds")];
-    let plane = ControlPlane::start(&Options { definitions, ..Options::default() }).unwrap();
-    let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");
-    kubectl.apply(&proposal(NAME));
-    let peer = json!({"kind": "External", "address": "203.0.113.7", "names": ["api.example.com"]});
-    let item = json!({"id": "u123456", "peer": peer, "port": 443, "protocol": "TCP", "reason": "External"});
-    let object = format!("wnpp/{NAME}");
-    kubectl.patch_status(&object, &json!({"status": {"uncovered": [item]}}));
-    let before = kubectl.get(&object);
-
-    Background::start(plane.admin().plugin("allow u123456 --name -n shop"))
-        .ends(3, &["custom resource definition is too old"]);
-    assert_eq!(kubectl.get(&object), before);
-}
-
-#[test]
-fn the_plugin_refuses_an_older_agent() {
-    let plane = new_plane(Options::default());
-    let kubectl = Kubectl::in_new_namespace(plane.admin(), "shop");
-    kubectl.apply(&with_rules(policy(NAME, "monitor")));
-    // The Lease as the release 42a0bf9a writes it.
-    let details =
-        json!({"pod": "old", "version": env!("CARGO_PKG_VERSION"), "grpcPort": null}).to_string();
-    kubectl.apply(&json!({
-        "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
-        "metadata": {"name": "netenf-controller", "annotations": {"networkenforcer.kubewarden.io/leader": details}},
-        "spec": {"holderIdentity": "old", "leaseDurationSeconds": 600, "renewTime": format!("{:.6}", k8s_openapi::jiff::Timestamp::now())},
-    }));
-
-    let protect = format!("promote {NAME} -n shop --protect --accept window,new-rules,traffic,dns");
-    Background::start(plane.admin().plugin(&protect)).ends(3, &["agent is too old"]);
-    assert_eq!(kubectl.get(POLICY).unwrap()["spec"]["mode"], "monitor");
 }

@@ -1,5 +1,6 @@
 //! `kubectl netenf` with a cluster as its store.
 
+mod agent_version;
 mod benchmark;
 mod counts;
 mod failure;

@@ -336,7 +336,6 @@ fn elect(
         return (None, Leadership::without_election());
     };
     let details = serde_json::json!(LeaderDetails {
-        knows_extended_rules: true,
         pod: identity.clone(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
         grpc_port: arguments.grpc_bind_address.0.port(),

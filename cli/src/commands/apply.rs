@@ -12,6 +12,7 @@ use netenf_objects::Plugin;
 use netenf_objects::object::Detail;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
+use netenf_workspace::session::require_current_agent;
 use serde_json::Value;
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
@@ -158,6 +159,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return checked.map(|()| Exit::Done);
     }
     checked?;
+    // The CRDs stay after an uninstall, and must not stop native policies then.
+    if args.dry_run.mode.is_none() && (form == Form::Protect || !global.workspace().lacks_agent()) {
+        require_current_agent(cluster, namespace)?;
+    }
     let agent = (derivation.enforcer == Plugin::NODE_AGENT).then(|| global.workspace().agent());
     Executor { agent: agent.and_then(Result::ok), ..args.executor(global, cluster) }.run(&plan)?;
     if args.input.is_for_applications() && args.dry_run.mode.is_none() {

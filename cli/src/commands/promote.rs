@@ -236,6 +236,9 @@ fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     }
     let is_refused = args.protect && plan.has_errors() && plan.operations.is_empty();
     if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
+        if let Some(object) = plan.objects().next() {
+            session.require_current_agent(&object.key().namespace)?;
+        }
         return args.write_manifests(global, folder, &plan);
     }
 

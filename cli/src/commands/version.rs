@@ -1,6 +1,6 @@
 //! `version`: prints the version of the program and of the API.
 
-use netenf_client::{Connection, version_skew};
+use netenf_client::{ClientError, Connection, version_skew};
 use serde::Serialize;
 
 use crate::args::GlobalArgs;
@@ -48,6 +48,12 @@ struct AgentVersion<'a> {
     agent_version: Option<&'a str>,
 }
 
+struct FoundAgent {
+    version: Option<String>,
+    /// Its pod, or else where it has named its version.
+    place: String,
+}
+
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let version = env!("CARGO_PKG_VERSION");
@@ -56,21 +62,37 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let origin = commit.map_or_default(|commit| format!(" commit {commit}"));
     let mut text = format!("kubectl-netenf {version} ({api}){origin}\n");
     let mut json = Versions { version, commit, api_version: &api, agent: None };
-    let leader = args.agent.then(|| Connection::open(&global.kube.options())?.leader());
-    if let Some(Ok(leader)) = &leader {
-        let version = leader.version.as_deref().unwrap_or("<unknown>");
-        text += &format!("netenf-agent {version} ({}/{})\n", leader.namespace, leader.pod);
-        json.agent = Some(AgentVersion { agent_version: leader.version.as_deref() });
+    let agent = args.agent.then(|| find_agent(global));
+    if let Some(Ok(FoundAgent { version, place })) = &agent {
+        text += &format!("netenf-agent {} ({place})\n", version.as_deref().unwrap_or("<unknown>"));
+        json.agent = Some(AgentVersion { agent_version: version.as_deref() });
     }
     print(&match args.output {
         Some(output::JsonFormat::Json) => output::json(&json)?,
         None => escaped(&text),
     })?;
-    let leader = leader
+    let agent = agent
         .transpose()
         .map_err(|error| CommandError::failed(error.to_string()).with_hint(error.next_step()))?;
-    if let Some(warning) = leader.and_then(|leader| version_skew(&leader.version?)) {
+    if let Some(warning) = agent.and_then(|agent| version_skew(&agent.version?)) {
         report(&escaped(&format!("warning: {warning}")));
     }
     Ok(Exit::Done)
+}
+
+/// The leader, or for a team that may not read its Lease, the agent that writes to its namespace.
+fn find_agent(global: &GlobalArgs) -> Result<FoundAgent, ClientError> {
+    let cluster = Connection::open(&global.kube.options())?;
+    match cluster.leader() {
+        Ok(leader) => {
+            let place = format!("{}/{}", leader.namespace, leader.pod);
+            Ok(FoundAgent { version: leader.version, place })
+        }
+        Err(error) if error.code() == Some(403) => {
+            let namespace = global.namespace.as_deref().unwrap_or(cluster.namespace());
+            let version = cluster.agent_version_in(namespace).ok_or(error)?;
+            Ok(FoundAgent { version: Some(version), place: format!("seen in {namespace}") })
+        }
+        Err(error) => Err(error),
+    }
 }

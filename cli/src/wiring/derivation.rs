@@ -292,10 +292,7 @@ pub(crate) fn still_blocked(
 
 /// Whether the cluster's agent enforces Istio's policies, and so no derived ones.
 pub(crate) fn has_agent_for_istio(cluster: &Connection) -> bool {
-    cluster.flow_source(None).is_some_and(|source| {
-        // Older agents do not name their backend.
-        source.backend.map_or(source.provider == "istio", |backend| backend == Backend::Istio)
-    })
+    cluster.flow_source(None).is_some_and(|source| source.backend == Some(Backend::Istio))
 }
 
 /// Says why nothing was derived, and how to go on.

@@ -21,7 +21,4 @@ pub struct LeaderDetails {
     /// Whether it removes our scheduling gate from pods.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub removes_gates: bool,
-    /// Whether it knows `spec.extendedRules`. An agent that does not drops the field.
-    #[serde(default)]
-    pub knows_extended_rules: bool,
 }

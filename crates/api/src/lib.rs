@@ -58,3 +58,6 @@ pub const GROUP: &str = "networkenforcer.kubewarden.io";
 
 /// The served and stored version of our custom resources.
 pub const VERSION: &str = "v1alpha1";
+
+/// Stands before the version of netenf at the end of each CRD's description, which every user may read.
+pub const RELEASE_PREFIX: &str = "Defined by netenf ";

@@ -145,6 +145,9 @@ pub const ISTIO_DRY_RUN_ANNOTATION: &str = "istio.io/dry-run";
 /// are written.
 pub const LEARNED_UNTIL_ANNOTATION: &str = "networkenforcer.kubewarden.io/learned-until";
 
+/// Annotation on the table of neighbors: the version of the agent, for teams that may not read its Lease.
+pub const AGENT_VERSION_ANNOTATION: &str = "networkenforcer.kubewarden.io/agent-version";
+
 /// The agent's field manager for server-side apply.
 pub const FIELD_MANAGER: &str = "netenf-agent";
 

@@ -5,7 +5,9 @@ mod leader;
 mod rollout;
 mod seen_flows;
 mod service;
+mod version;
 
 pub use flow_stream::{FlowEvent, FlowStream};
-pub use leader::{Leader, version_skew};
+pub use leader::Leader;
 pub use service::Agent;
+pub use version::{OlderPart, version_skew};

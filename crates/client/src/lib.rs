@@ -17,7 +17,7 @@ mod service;
 mod store;
 mod watch;
 
-pub use agent::{Agent, FlowEvent, FlowStream, Leader, version_skew};
+pub use agent::{Agent, FlowEvent, FlowStream, Leader, OlderPart, version_skew};
 pub use apply::{Applied, Applier, ApplyOptions, Conflicts};
 pub use connection::{Connection, Notice, Options, read_kubeconfig};
 pub use error::ClientError;

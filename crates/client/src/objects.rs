@@ -2,7 +2,6 @@
 
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::APIResource;
-use kube::Resource as _;
 use kube::api::ListParams;
 use netenf_api::FlowSource;
 
@@ -55,18 +54,6 @@ impl Connection {
     pub fn serves_our_resources(&self) -> Result<bool, ClientError> {
         let is_ours = |version: &String| version.split('/').next() == Some(netenf_api::GROUP);
         Ok(self.served_versions()?.iter().any(is_ours))
-    }
-
-    /// Whether the schema of one of these CRDs has a field with this name. Every user may ask that.
-    pub fn serves_our_field(&self, name: &str) -> Result<bool, ClientError> {
-        let path = format!("/openapi/v3/apis/{}", FlowSource::api_version(&()));
-        let client = self.client();
-        let read = async {
-            let request = http::Request::get(path).body(Vec::new());
-            client.request_text(request.map_err(kube::Error::HttpError)?).await
-        };
-        let schemas = self.block_on(self.request("read the schemas of netenf's CRDs", read))?;
-        Ok(schemas.contains(&format!("\"{name}\":")))
     }
 
     /// Passes the `ConfigMaps` with this name in a namespace, or in all. Returns false if the user may

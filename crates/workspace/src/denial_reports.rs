@@ -33,16 +33,11 @@ impl DenialReports {
 
     /// The reasons why a trial without violations may prove nothing.
     pub fn warnings(&self) -> impl Iterator<Item = UserMessage> + use<> {
-        let unseen = match self.0.condition(DROPS_VISIBLE) {
-            Some(visible) => (visible.status == "False").then(|| visible.message.clone()),
-            None => (self.0.provider == "node").then(|| {
-                "the agent is too old to say whether it sees blocked connections".to_owned()
-            }),
-        };
-        let unseen = unseen.map(|text| {
+        let unseen = self.0.condition(DROPS_VISIBLE).filter(|visible| visible.status == "False");
+        let unseen = unseen.map(|visible| {
             let allow = Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"]);
             Level::Warning
-                .message(text)
+                .message(visible.message.clone())
                 .with_hint(advice!["test your application; to open a connection, run ", allow])
         });
         let unenforced = self.unenforced().map(|text| {

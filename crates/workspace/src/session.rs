@@ -28,6 +28,7 @@ use crate::reporter::Reporter;
 use crate::workspace::{DryRun, Workspace};
 
 mod agent_answer;
+mod agent_version;
 mod folder_changes;
 mod learn;
 mod manifests;
@@ -37,6 +38,7 @@ mod recent_use;
 mod tables;
 mod traffic;
 
+pub use agent_version::require_current_agent;
 pub use learn::{LearnOptions, LearnResult, LearnTotals, ObjectChange};
 
 /// The store, opened for one command.
@@ -62,6 +64,8 @@ pub struct Session {
     enforcement: OnceCell<netenf_objects::Index>,
     remembered: OnceCell<netenf_objects::Index>,
     dry_run: Option<DryRun>,
+    /// Whether the version of the agent has been checked, or does not matter.
+    accepts_agent: Cell<bool>,
     /// The objects for which the agent's answer is awaited.
     written: RefCell<Vec<ResourceKey>>,
     /// Whether the user may change the policies of each namespace that was asked about.
@@ -219,6 +223,7 @@ impl Session {
             enforcement: OnceCell::new(),
             remembered: OnceCell::new(),
             dry_run: Some(DryRun::Client),
+            accepts_agent: Cell::new(false),
             written: RefCell::default(),
             changeable: RefCell::default(),
         }
@@ -308,6 +313,12 @@ impl Session {
 
     fn apply(&self, batch: &Batch) -> Result<(), CommandError> {
         self.refuse_change_of_neighbors(&batch.changes)?;
+        // Manifests and tables of connections may be written although no object changes.
+        let changed = batch.changes.iter().flat_map(Change::keys).next().map(|key| key.namespace);
+        if let Some(namespace) = changed.as_deref().or(self.namespace()) {
+            self.require_current_agent(namespace)?;
+        }
+
         if let Some(manifests) = &self.manifests {
             return manifests.write(self, &batch.changes);
         }

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use netenf_analysis::neighbors::Neighbors;
 use netenf_api::ConnectionTable;
+use netenf_api::metadata::AGENT_VERSION_ANNOTATION;
 use netenf_testkit::command::run;
 use netenf_testkit::compatibility::Release;
 use netenf_testkit::control_plane::{Client, ControlPlane};
@@ -75,7 +76,7 @@ fn record_a_release() {
 fn scopes_and_a_request_between_teams_stay(#[values("8bb0f1ed")] release: &str) {
     let plane = plane();
     let (admin, account) = (plane.admin(), account(&plane));
-    let [shop, _, _] = create_namespaces(admin);
+    let [shop, billing, _] = create_namespaces(admin);
     let mut objects = load(admin, &saved(release, "teams.yaml"));
     assert_eq!(changes(admin, &objects, &[]), [""; 0], "the API server keeps all fields");
 
@@ -100,6 +101,10 @@ fn scopes_and_a_request_between_teams_stay(#[values("8bb0f1ed")] release: &str) 
     assert_eq!(plugin("violations -o name"), "", "the stranger stays acknowledged");
     assert_eq!(request()["id"], waiting["id"]);
 
+    billing.wait("the agent has told the team its version", |billing| {
+        let table = billing.get("connectiontable/neighbors").unwrap();
+        table["metadata"]["annotations"][AGENT_VERSION_ANNOTATION].is_string()
+    });
     plugin(&format!("allow {}", waiting["id"].as_str().unwrap()));
     let check = |from: &str, to: &str| {
         let mut command = admin.plugin(&format!("check --from {from} --to {to} -o json"));

@@ -432,25 +432,6 @@ fn the_end_of_a_trial_returns_a_tightened_namespace_to_its_boundary() {
     user.run(inside);
 }
 
-#[test]
-fn an_older_agent_gets_no_boundary() {
-    let Environment { plane, feed, agent, .. } = Environment::start();
-    let shop = Namespace::new(plane.admin(), "shop", (&feed, &agent));
-    let user = User { client: plane.admin(), namespace: shop.name };
-    shop.learn("db:5432");
-
-    // An agent that replays a file writes no FlowSource of its own.
-    let version = "networkenforcer.kubewarden.io/v1alpha1";
-    let source = json!({"apiVersion": version, "kind": "FlowSource", "metadata": {"name": "netenf"}, "spec": {}});
-    let own = Kubectl::new(plane.admin(), "netenf");
-    own.apply(&source);
-    own.patch_status("flowsource/netenf", &json!({"status": {"provider": "cilium"}}));
-
-    user.expect(BOUNDARY, 1, "the agent or its CRDs are too old");
-    assert_eq!(shop.kubectl.run("get wnp -o name"), "");
-    own.run("delete flowsource netenf");
-}
-
 /// The ID of the one undecided connection to this server and port.
 #[track_caller]
 fn undecided(user: User<'_>, server: &str, ports: &str) -> String {

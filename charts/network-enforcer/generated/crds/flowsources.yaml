@@ -46,7 +46,7 @@ spec:
       openAPIV3Schema:
         description: >-
           Reports whether the agent receives flows, and what is missing. Only the agent
-          writes it.
+          writes it. Defined by netenf 0.5.0.
         properties:
           spec:
             description: "Empty: the flags of the agent configure the source."
@@ -212,12 +212,6 @@ spec:
                   left out.
                 format: int64
                 type: integer
-              supportsScopes:
-                default: false
-                description: >-
-                  Whether the agent enforces the boundary of a namespace, and a default-deny on
-                  Istio.
-                type: boolean
               unavailableNodes:
                 default: []
                 description: The first 100 nodes whose flows are missing.

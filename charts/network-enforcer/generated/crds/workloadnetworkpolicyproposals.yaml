@@ -56,7 +56,7 @@ spec:
       openAPIV3Schema:
         description: >-
           What was learned about the connections of one workload in one direction, for a
-          person to review and promote.
+          person to review and promote. Defined by netenf 0.5.0.
         properties:
           spec:
             description: The connections that are proposed to be allowed for a workload.

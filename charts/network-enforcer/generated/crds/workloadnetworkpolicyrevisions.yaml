@@ -38,7 +38,7 @@ spec:
       openAPIV3Schema:
         description: >-
           A revision of a proposal or policy, for kubectl netenf history and rollback. It
-          enforces nothing.
+          enforces nothing. Defined by netenf 0.5.0.
         properties:
           spec:
             description: A change, and the object after it.

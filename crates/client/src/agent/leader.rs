@@ -37,18 +37,8 @@ pub struct Leader {
     pub version: Option<String>,
     /// Whether it removes our scheduling gate from pods.
     pub removes_gates: bool,
-    /// Whether it knows `spec.extendedRules`.
-    pub(crate) knows_extended_rules: bool,
     /// The port of its gRPC service; `None` if that is turned off.
     pub(crate) port: Option<u16>,
-}
-
-/// A warning if the agent's major or minor version is not that of this program.
-pub fn version_skew(agent: &str) -> Option<String> {
-    let own = env!("CARGO_PKG_VERSION");
-    own.split('.').take(2).ne(agent.split('.').take(2)).then(|| {
-        format!("the agent has version {agent} and this plugin {own}; upgrade the older one")
-    })
 }
 
 // === impl Connection ===
@@ -99,11 +89,6 @@ impl Connection {
             return Ok(());
         }
         leases.iter().max_by_key(|lease| renewal(lease)).map_or(Ok(()), |lease| Err(stopped(lease)))
-    }
-
-    /// A warning if the leading agent is known to have another version than this program.
-    pub fn version_warning(&self) -> Option<String> {
-        version_skew(&self.leader().ok()?.version?)
     }
 
     /// The state of the source as the agent last wrote it, if the user may read it.
@@ -180,7 +165,6 @@ fn holder(lease: &Lease, now: Timestamp) -> Option<Leader> {
         pod,
         port: details.as_ref().map_or(Some(DEFAULT_PORT), |details| details.grpc_port),
         removes_gates: details.as_ref().is_some_and(|details| details.removes_gates),
-        knows_extended_rules: details.as_ref().is_some_and(|details| details.knows_extended_rules),
         version: details.map(|details| details.version),
     })
 }

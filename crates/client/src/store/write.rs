@@ -39,7 +39,6 @@ pub(super) struct Writer<'a> {
 impl Writer<'_> {
     /// Returns the version of the written object.
     pub(super) fn write(self, operation: &Operation) -> Result<Version, StoreError> {
-        self.check_agent(operation)?;
         let written = match operation {
             Operation::Create(object @ Resource::Policy(policy)) if policy.status.is_none() => {
                 self.create(object)?
@@ -53,22 +52,6 @@ impl Writer<'_> {
             Operation::Demote { before, after } => self.demote(before, after)?,
         };
         Ok(Version::new(written["metadata"]["resourceVersion"].as_str().unwrap_or_default()))
-    }
-
-    /// Refuses to add extended rules, or to promote them, while an agent leads that does not know them.
-    /// It would drop them, and deny their connections.
-    fn check_agent(self, operation: &Operation) -> Result<(), ClientError> {
-        let Some(after) = operation.after().filter(|after| !after.extended_rules().is_empty())
-        else {
-            return Ok(());
-        };
-        let is_new = operation.before().is_none_or(|before| {
-            before.extended_rules() != after.extended_rules() || before.mode() < after.mode()
-        });
-        if is_new && self.connection.leader().is_ok_and(|leader| !leader.knows_extended_rules) {
-            return Err(too_old("agent", after));
-        }
-        Ok(())
     }
 
     fn update(self, before: &Resource, after: &Resource) -> Result<Value, StoreError> {
@@ -86,7 +69,7 @@ impl Writer<'_> {
             let request = requests(&key).replace(&key.name, &parameters, body);
             match send(self.connection, &format!("change the {key}"), request) {
                 Err(error) if error.code() == Some(409) => {}
-                other => return Ok(check_stored(after, other?)?),
+                other => return Ok(other?),
             }
         }
         Err(changed(&key))
@@ -158,7 +141,7 @@ impl Writer<'_> {
     fn create(self, object: &Resource) -> Result<Value, ClientError> {
         let (key, body) = (object.key(), json!(object).to_string().into_bytes());
         let request = requests(&key).create(&self.parameters(), body);
-        check_stored(object, send(self.connection, &format!("create the {key}"), request)?)
+        send(self.connection, &format!("create the {key}"), request)
     }
 
     fn write_status(self, object: &Resource) -> Result<Value, ClientError> {
@@ -189,23 +172,4 @@ impl Writer<'_> {
 
 fn requests(key: &ResourceKey) -> Request {
     resource::collection(key.kind, Some(&key.namespace)).requests
-}
-
-/// Fails if the API server dropped the extended rules of `sent`. The dry run before each write finds
-/// that out.
-fn check_stored(sent: &Resource, stored: Value) -> Result<Value, ClientError> {
-    if !sent.extended_rules().is_empty() && stored["spec"]["extendedRules"].is_null() {
-        return Err(too_old("custom resource definition", sent));
-    }
-    Ok(stored)
-}
-
-fn too_old(part: &str, object: &Resource) -> ClientError {
-    ClientError::config(
-        format!(
-            "the cluster's {part} is too old, and would drop the extended rules of the {}",
-            object.key()
-        ),
-        "upgrade it with kubectl netenf install, or allow the peers by --addresses or --cidr",
-    )
 }

@@ -1,6 +1,7 @@
 //! The way back: demotes, suspends and resumes policies.
 //!
-//! It may end an outage, so it reads as little as it can before the change.
+//! It may end an outage, so it reads as little as it can before the change, and works with an agent
+//! of any version.
 
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
@@ -22,6 +23,7 @@ pub fn demote(
     namespace: Option<&str>,
     target: Option<DemotionTarget>,
 ) -> Result<Plan, CommandError> {
+    session.accept_older_agent();
     let target = if namespace.is_some() { target_of_whole(selected, target) } else { target };
     workflow::demote(session, selected, target)
 }
@@ -32,6 +34,7 @@ pub fn demote_each(
     namespaces: &[String],
     target: Option<DemotionTarget>,
 ) -> Result<Outcomes, CommandError> {
+    session.accept_older_agent();
     let target = target_of_whole(&stored_in(session, namespaces), target);
     let (done, pending): (Vec<&String>, Vec<&String>) = namespaces.iter().partition(|name| {
         let mode = session.objects_in(name).filter_map(Resource::mode).max();
@@ -102,6 +105,7 @@ pub fn suspend(
     selected: &[&Stored],
     objects: Option<&Index>,
 ) -> Result<Plan, CommandError> {
+    session.accept_older_agent();
     if objects.is_none() && session.is_cluster() {
         let index = session.index(&StateArgs::default())?;
         return Ok(workflow::suspend(session, selected, &index)?);

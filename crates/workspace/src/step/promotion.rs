@@ -5,8 +5,6 @@ use std::cell::LazyCell;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
 use netenf_loader::StateArgs;
-use netenf_proposals::advice;
-use netenf_proposals::text::Subcommand;
 use netenf_workflow::{
     self as workflow, DEFAULT_TRIAL, NamespacePlan, Plan, PromoteRequest, StoreView as _,
 };
@@ -123,9 +121,7 @@ fn plan_each(
     let mut outcomes = Outcomes::new();
     let mut accepted = Vec::new();
     for namespace in &namespaces {
-        let result = other_backend::refuse_promotion(cluster, session.objects(), namespace)
-            .and_then(|()| require_scopes_supported(session, namespace, &step.request));
-        match result {
+        match other_backend::refuse_promotion(cluster, session.objects(), namespace) {
             Ok(()) => accepted.push(namespace.as_str()),
             Err(error) => outcomes.extend([(namespace.clone(), Err(error))]),
         }
@@ -135,30 +131,4 @@ fn plan_each(
         outcomes.extend(plan(&accepted, &traffic));
     }
     Ok(outcomes)
-}
-
-/// Fails if the namespace is to get a scope, and the agent is too old for it. Such an agent would
-/// enforce the exceptions of a boundary alone, which cuts their workloads off.
-fn require_scopes_supported(
-    session: &Session,
-    namespace: &str,
-    request: &PromoteRequest,
-) -> Result<(), CommandError> {
-    let Some(cluster) = session.workspace().connection() else { return Ok(()) };
-    if !session.protection(namespace).choose(request.scope, request.direction).are_chosen {
-        return Ok(());
-    }
-
-    // A team may not read the FlowSource. The chart upgrades its CRD together with the agent.
-    let is_supported = match cluster.flow_source(None) {
-        Some(source) => source.supports_scopes,
-        None => cluster.serves_our_field("supportsScopes")?,
-    };
-    if is_supported {
-        return Ok(());
-    }
-    Err(CommandError::negative(
-        "nothing was promoted: the agent or its CRDs are too old for --scope and --direction",
-    )
-    .with_hint(advice!["upgrade the chart, or run ", Subcommand::Install]))
 }
