@@ -29,7 +29,7 @@ const RELEASE: &str = "-f migrate.yaml -f unlabeled.yaml";
 
 /// Protects the shop in the folder `git`, with a trial of a hundred years.
 const PROTECT: &str = "promote namespace/shop --protect --output-dir git --revert-after 876000h \
-                       --accept window,quiet,enforcer,dns,restart";
+                       --accept window,new-rules,enforcer,dns,restart";
 
 /// Writes the folder `git`, and applies it after each step.
 #[test]

@@ -49,7 +49,7 @@ fn record_a_release() {
     let (allowed, blocked) = (id("6379"), id("22"));
     plugin(&format!("allow {allowed}"));
     plugin(&format!("ack {blocked} --reason unwanted"));
-    plugin("promote namespace/shop --protect --accept window,quiet,enforcer,dns");
+    plugin("promote namespace/shop --protect --accept window,new-rules,enforcer,dns");
     plugin("confirm namespace/shop --wait 0s");
 
     create_deployments(&shop, &["mailer"]);

@@ -81,7 +81,7 @@ fn record_revisions(release: &Release, client: &Client, feed: &Feed, agent: Agen
     }
     for (name, limit) in [(WAITING, "876000h"), (EXPIRED, "20s")] {
         plugin(&format!(
-            "promote {name} --protect --accept window,quiet,dns --revert-after {limit}"
+            "promote {name} --protect --accept window,new-rules,dns --revert-after {limit}"
         ));
     }
     agent.stop();
