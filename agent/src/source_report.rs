@@ -1,5 +1,6 @@
 //! Writes the state of the source to the `FlowSource` object, where kubectl shows it.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -110,8 +111,9 @@ impl SourceReporter {
             .nodes()
             .filter(|node| self.lists_sockets && !status.listing_nodes.contains(&node.name));
         let beating = &status.counts.heartbeat_nodes;
+        let has_heartbeats = are_of_known_nodes(beating, &index);
         let without_heartbeat =
-            index.nodes().filter(|node| !beating.is_empty() && !beating.contains(&node.name));
+            index.nodes().filter(|node| has_heartbeats && !beating.contains(&node.name));
         let mut extra = Vec::new();
         if let Some(agents) = self.source.agent_states() {
             extra.push(drops_visible(index.network_plugin(), &agents.drop_visibility()));
@@ -133,7 +135,7 @@ impl SourceReporter {
                 .take(flow_source::MAX_NODES)
                 .map(|node| node.name.to_string())
                 .collect(),
-            has_heartbeats: !beating.is_empty(),
+            has_heartbeats,
             nodes_without_heartbeat: without_heartbeat
                 .take(flow_source::MAX_NODES)
                 .map(|node| node.name.to_string())
@@ -183,6 +185,18 @@ impl SourceReporter {
             written => written,
         }
     }
+}
+
+/// Whether there are heartbeats, and they say which nodes deliver. Those of a shipper that misnames
+/// its node would make every node look silent.
+fn are_of_known_nodes(heartbeats: &BTreeSet<Arc<str>>, index: &Index) -> bool {
+    let Some(name) = heartbeats.first() else { return false };
+    let is_known =
+        index.nodes().next().is_none() || index.nodes().any(|node| heartbeats.contains(&node.name));
+    if !is_known {
+        tracing::warn!(?name, "heartbeats name no node of the cluster; check the log shipper");
+    }
+    is_known
 }
 
 /// The nodes that do not report. Hubble Relay reports a removed node as failed, so only the index

@@ -9,6 +9,7 @@ use opentelemetry_proto::tonic::collector::logs::v1::ExportLogsServiceRequest;
 use opentelemetry_proto::tonic::collector::logs::v1::logs_service_client::LogsServiceClient;
 use opentelemetry_proto::tonic::common::v1::{AnyValue, KeyValue, any_value};
 use opentelemetry_proto::tonic::logs::v1::{LogRecord, ResourceLogs, ScopeLogs};
+use rstest::rstest;
 use serde_json::Value;
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
@@ -58,6 +59,7 @@ impl FluentBit {
         let pod = Pod::create(cluster, "daemonset/network-enforcer-istio-fluent-bit");
         let path = text(&pod.container()["args"][0]).strip_prefix("--config=").unwrap();
         let mut configuration: Value = serde_saphyr::from_str(&read(pod.file(path))).unwrap();
+        expand_variables(&mut configuration, &pod.environment());
         Self { pod, pipeline: configuration["pipeline"].take() }
     }
 
@@ -75,9 +77,7 @@ impl FluentBit {
 
     /// Sends the record of the input `dummy`.
     pub(crate) fn send_heartbeat(&self) -> anyhow::Result<usize> {
-        let node = self.pod.environment()["NODE_NAME"];
-        let record = text(&self.pipeline["inputs"][1]["dummy"]).replace("${NODE_NAME}", node);
-        self.send(vec![serde_json::from_str(&record)?])
+        self.send(vec![serde_json::from_str(text(&self.pipeline["inputs"][1]["dummy"]))?])
     }
 
     #[tokio::main(flavor = "current_thread")]
@@ -129,6 +129,30 @@ impl FluentBit {
     }
 }
 
+/// Replaces `${NAME}` in each text of a configuration.
+fn expand_variables(configuration: &mut Value, environment: &BTreeMap<&str, &str>) {
+    match configuration {
+        Value::String(text) => *text = expand(text, environment),
+        Value::Array(list) => list.iter_mut().for_each(|item| expand_variables(item, environment)),
+        Value::Object(map) => map.values_mut().for_each(|item| expand_variables(item, environment)),
+        Value::Null | Value::Bool(_) | Value::Number(_) => {}
+    }
+}
+
+/// Fluent Bit takes the first `}` for the end of the next variable, and stops if that comes before
+/// the variable. An unknown variable becomes empty.
+fn expand(mut text: &str, environment: &BTreeMap<&str, &str>) -> String {
+    let mut expanded = String::new();
+    while let Some((head, rest)) = text.split_once('}')
+        && let Some((before, name)) = head.split_once("${")
+    {
+        expanded += before;
+        expanded += environment.get(name).unwrap_or(&"");
+        text = rest;
+    }
+    expanded + text
+}
+
 fn to_otlp(mut record: Record, body_key: &str) -> LogRecord {
     let string = |text| AnyValue { value: Some(any_value::Value::StringValue(text)) };
     let attribute =
@@ -139,4 +163,12 @@ fn to_otlp(mut record: Record, body_key: &str) -> LogRecord {
         attributes: record.into_iter().map(attribute).collect(),
         ..LogRecord::default()
     }
+}
+
+#[rstest]
+#[case::known("a ${NODE} b ${NODE}}", "a n1 b n1}")]
+#[case::unknown("a${OTHER}b", "ab")]
+#[case::after_a_brace("{a} ${NODE}", "{a} ${NODE}")]
+fn variables_are_expanded_as_by_fluent_bit(#[case] text: &str, #[case] expected: &str) {
+    assert_eq!(expand(text, &[("NODE", "n1")].into()), expected);
 }

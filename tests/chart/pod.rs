@@ -15,6 +15,9 @@ use serde_json::{Value, json};
 use crate::cluster::Cluster;
 use crate::{cert_manager, items, named, network, read, run, text, wait, write};
 
+/// The node of all pods.
+pub(crate) const NODE: &str = "node-0";
+
 /// Arguments: the root folder, the user id, folders of the host to share, and the command.
 const RUNTIME: &str = r#"
 root=$1 user=$2 shared=$3; shift 3
@@ -56,7 +59,7 @@ impl Pod {
         let mut pod = cluster.get(workload)["spec"]["template"].take();
         (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
         pod["metadata"]["generateName"] = json!("pod-");
-        pod["spec"]["nodeName"] = json!("node-0");
+        pod["spec"]["nodeName"] = json!(NODE);
         let create = ["create", "-n=netenf", "-o=json", "-f=-"];
         let created = cluster.plane.admin().kubectl_with_input(&pod.to_string(), &create).unwrap();
         let object: Value = serde_json::from_str(&created).unwrap();

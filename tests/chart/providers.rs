@@ -11,9 +11,9 @@ use serde_json::json;
 use crate::cluster::Cluster;
 use crate::fluent_bit::FluentBit;
 use crate::helm::{HELM, IMAGE};
-use crate::pod::Pod;
+use crate::pod::{NODE, Pod};
 use crate::sandbox::sandboxed;
-use crate::{network, plugin, shop, wait};
+use crate::{network, plugin, read, shop, wait};
 
 /// The section whose command gets no values.
 const PLUGIN: &str = "Install with the plugin";
@@ -104,18 +104,7 @@ fn istio(#[case] heading: &str, #[case] kinds: &[&'static str], #[case] has_driv
             let metadata = json!({"name": "csi.cert-manager.io"});
             cluster.apply(&json!({"apiVersion": "storage.k8s.io/v1", "kind": "CSIDriver", "metadata": metadata, "spec": {}}));
         }
-        let labels = json!({"app": "ztunnel"});
-        cluster.apply(
-            &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "istio-system"}}),
-        );
-        cluster.apply(&json!({
-            "apiVersion": "apps/v1", "kind": "DaemonSet",
-            "metadata": {"name": "ztunnel", "namespace": "istio-system"},
-            "spec": {"selector": {"matchLabels": labels}, "template": {
-                "metadata": {"labels": labels},
-                "spec": {"containers": [{"name": "istio-proxy", "image": "ztunnel"}]},
-            }},
-        }));
+        shop::create_ztunnel(&cluster);
         protect(&cluster, heading, || {
             let fluent_bit = FluentBit::create(&cluster);
             fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);
@@ -158,19 +147,38 @@ fn fluent_bit_and_the_agent_agree_on_other_settings(#[case] values: &str) {
 }
 
 #[test]
-fn the_agent_reports_the_heartbeat_of_fluent_bit() {
+fn the_three_commands_of_the_readme_finish_with_istio() {
     sandboxed(|| {
-        let cluster = Cluster::start();
+        let cluster = Cluster::with_kinds(&["Certificate", "Issuer", "AuthorizationPolicy"]);
+        shop::create_ztunnel(&cluster);
+        shop::create(&cluster);
+        cluster.apply(&json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": NODE}}));
         cluster
-            .install("istio.ztunnelNamespace=mesh controller.provider.tls.mode=insecure")
+            .install("controller.provider.tls.mode=insecure controller.wnpStatusUpdateInterval=1s")
             .unwrap();
         let _agent = Pod::agent(&cluster);
         let fluent_bit = FluentBit::create(&cluster);
 
-        wait("the source has heartbeats", || {
-            fluent_bit.send_heartbeat().is_ok()
-                && cluster.get("-A flowsources")["items"][0]["status"]["hasHeartbeats"] == true
-        });
+        fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);
+        wait("the agent accepts logs", || fluent_bit.flush().is_ok());
+        cluster.kubectl("-n=shop wait --for=create wnpp/deployment-db-ingress --timeout=2m");
+
+        let readme = read("README.md");
+        let commands = readme.lines().filter_map(|line| line.strip_prefix("$ kubectl netenf "));
+        let commands: Vec<_> = commands.filter(|line| line.contains("namespace/shop")).collect();
+        let [monitor, protect, confirm] = commands[..] else { panic!("{commands:?}") };
+        for command in [monitor, protect, &format!("{confirm} --wait 0s")] {
+            wait("the source has heartbeats", || {
+                fluent_bit.send_heartbeat().is_ok()
+                    && cluster.get("-A flowsources")["items"][0]["status"]["hasHeartbeats"] == true
+            });
+            plugin::start(&cluster, command).ends(0, &[]);
+        }
+
+        let boundary = cluster.get("-n=shop authorizationpolicy/namespace-boundary-ingress");
+        let inside = json!([{"source": {"principals": ["cluster.local/ns/shop/sa/*"]}}]);
+        assert_eq!(boundary["spec"]["rules"][0]["from"], inside);
+        assert!(boundary["metadata"]["annotations"]["istio.io/dry-run"].is_null());
     });
 }
 

@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 
 use crate::cluster::Cluster;
 use crate::network;
+use crate::pod::NODE;
 
 /// Creates the Deployments `web` and `db`, each with a `ReplicaSet` and a running pod.
 pub(crate) fn create(cluster: &Cluster) {
     cluster.kubectl("create namespace shop");
     for (name, address) in [("web", "10.1.0.1"), ("db", "10.1.0.2")] {
         cluster.kubectl(&format!("-n=shop create serviceaccount {name}"));
-        let pod =
-            json!({"serviceAccountName": name, "containers": [{"name": name, "image": name}]});
+        let pod = json!({"nodeName": NODE, "serviceAccountName": name, "containers": [{"name": name, "image": name}]});
         let labels = json!({"app": name});
         let template = json!({"metadata": {"labels": labels}, "spec": pod});
         let workload = json!({"selector": {"matchLabels": labels}, "template": template});
@@ -42,6 +42,22 @@ pub(crate) fn create(cluster: &Cluster) {
             "-n=shop patch pod/{name}-7d9f8b6c5-x7k2p --subresource=status -p={status}"
         ));
     }
+}
+
+/// Creates the `DaemonSet` by which netenf recognizes an ambient mesh.
+pub(crate) fn create_ztunnel(cluster: &Cluster) {
+    let labels = json!({"app": "ztunnel"});
+    cluster.apply(
+        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "istio-system"}}),
+    );
+    cluster.apply(&json!({
+        "apiVersion": "apps/v1", "kind": "DaemonSet",
+        "metadata": {"name": "ztunnel", "namespace": "istio-system"},
+        "spec": {"selector": {"matchLabels": labels}, "template": {
+            "metadata": {"labels": labels},
+            "spec": {"containers": [{"name": "istio-proxy", "image": "ztunnel"}]},
+        }},
+    }));
 }
 
 /// A policy or proposal that allows no connection to `db`.

@@ -28,11 +28,12 @@ pipeline:
     buffer_max_size: 256k
     skip_long_lines: "on"
     storage.type: filesystem
-  # Lets the agent tell a stopped shipper from a quiet mesh. Agents without heartbeats skip this line.
+  # Lets the agent tell a stopped shipper from a quiet mesh.
+  {{- /* Fluent Bit expands no variable after a closing brace, and toJson would sort the node last. */}}
   {{- $line := dict "scope" "netenf" "message" "heartbeat" | toJson }}
   - name: dummy
     tag: heartbeat
-    dummy: {{ dict "log" $line "k8s.namespace.name" .Values.istio.ztunnelNamespace "netenf.heartbeat" "${NODE_NAME}" | toJson | squote }}
+    dummy: {{ printf `{"netenf.heartbeat":"${NODE_NAME}","k8s.namespace.name":%s,"log":%s}` (toJson .Values.istio.ztunnelNamespace) (toJson $line) | squote }}
     interval_sec: 5
     # It pauses while the agent is unreachable, instead of queueing heartbeats.
     mem_buf_limit: 2k
