@@ -184,7 +184,8 @@ fn add_answers(requests: &mut [Request], objects: &[&Resource], index: &Index) {
         else {
             continue;
         };
-        if kept_blocked.contains(&request.key()) {
+        let mut denying = of_owners.iter().filter(|object| policies.contains(&object.key()));
+        if denying.any(|policy| kept_blocked.contains_denied_by(policy, &request.key())) {
             let reason = reason_for_refusal(request, &of_owners);
             request.answer = Answer::Refused { denying: policies.clone(), reason };
             continue;

@@ -110,6 +110,11 @@ impl ConnectionKey {
         Self::new(peers, violation.protocol, violation.dst_port)
     }
 
+    /// The same with the client and the server themselves, where a boundary names their namespaces.
+    pub fn of_call(policy: &Resource, violation: &Violation) -> Self {
+        Self::new(peers_of_violation(policy, violation), violation.protocol, violation.dst_port)
+    }
+
     /// The connection of a drop, as the source reports it.
     pub fn of_denial(denial: &Violation) -> Self {
         Self::new([&denial.source, &denial.dest], denial.protocol, denial.dst_port)

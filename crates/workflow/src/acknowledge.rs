@@ -9,7 +9,7 @@ use netenf_learn::wording::list_some;
 use netenf_learn::{BLOCKED_NOTE, Note};
 use netenf_objects::Index;
 use netenf_policy::Selector;
-use netenf_proposals::connection::{End, KeptBlocked, join_outside_clients};
+use netenf_proposals::connection::{ConnectionKey, End, KeptBlocked, join_outside_clients};
 use netenf_proposals::lifecycle::{self, Acknowledgement, Refusal, Resource, Verb};
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, label_selector};
@@ -45,6 +45,8 @@ struct Deciding<'a, S> {
     store: &'a S,
     reason: Option<&'a str>,
     changes: Changes,
+    /// The calls that the questions about two namespaces have shown.
+    calls: BTreeSet<String>,
 }
 
 /// Stores or removes the decisions. A violation that is refused does not prevent the other changes.
@@ -55,7 +57,7 @@ pub fn acknowledge(
     traffic: Option<&RecordedTraffic>,
     request: &AcknowledgeRequest<'_>,
 ) -> Result<Plan, RequestError> {
-    let mut deciding = Deciding { store, reason: request.reason, changes: Changes::default() };
+    let mut deciding = Deciding::new(store, request.reason);
     if let Some(traffic) = traffic {
         let selection = Selection::new(store, &traffic.index, Some(traffic))?;
         deciding.changes = selection.changes.clone();
@@ -69,7 +71,7 @@ pub fn acknowledge(
             let (id, mut rows) = selection.find(connection)?;
             rows.retain(|row| decided.insert(row.key()));
             unlisted::retain_denying(store, &selection.changes, traffic, &mut rows);
-            deciding.decide_rows(&id, &rows, &selection.table)?;
+            deciding.decide_rows(&id, rows, &selection)?;
         }
     }
 
@@ -141,24 +143,32 @@ pub(crate) fn with_decision(
     lifecycle::accept_uncovered(&object, lifecycle::Selection::Ids(slice::from_ref(id)))
 }
 
-impl<S: StoreView> Deciding<'_, S> {
+impl<'a, S: StoreView> Deciding<'a, S> {
+    fn new(store: &'a S, reason: Option<&'a str>) -> Self {
+        Self { store, reason, changes: Changes::default(), calls: BTreeSet::new() }
+    }
+
     /// Decides the `rows` of the connection `id`, and the clients that are joined with `world`.
-    fn decide_rows(&mut self, id: &str, rows: &[Row], table: &Table) -> Result<(), RequestError> {
+    fn decide_rows(
+        &mut self,
+        id: &str,
+        mut rows: Vec<Row>,
+        selection: &Selection<'_, S>,
+    ) -> Result<(), RequestError> {
+        let table = &selection.table;
+        let decided: Vec<_> = rows.iter().flat_map(|row| selection.decided_calls(row)).collect();
+        for row in rows.iter_mut().filter(|row| !row.calls.is_empty()) {
+            self.name_calls(row, selection.index);
+        }
+        rows.extend(decided);
+
         let mut is_denied = rows.is_empty();
-        for row in rows {
+        for row in &rows {
             for entry in &row.entries {
                 self.decide(id, entry)?;
-                let is_annotated = |stored: &lifecycle::Stored| {
-                    KeptBlocked::annotated(&stored.object).contains_key(&row.key().to_string())
-                };
-                if self.reason.is_none()
-                    && self.store.may_change(&entry.object.namespace)
-                    && self.store.find(&entry.object).is_some_and(is_annotated)
-                {
-                    let changed = self.changes.get_mut(self.store, &entry.object)?;
-                    KeptBlocked::annotate(&mut changed.after, &row.key(), None);
-                    changed.add_connection(id);
-                }
+            }
+            if self.reason.is_none() {
+                self.remove_annotations(id, row)?;
             }
             let joined = joined_clients(row, table, self.reason);
             for client in &joined {
@@ -178,7 +188,8 @@ impl<S: StoreView> Deciding<'_, S> {
                     }
                 }
             }
-            is_denied |= !row.entries.is_empty() || !joined.is_empty();
+            is_denied |=
+                !row.entries.is_empty() || !joined.is_empty() || table.is_kept_blocked(&row.key());
         }
         if is_denied {
             return Ok(());
@@ -188,6 +199,44 @@ impl<S: StoreView> Deciding<'_, S> {
             let message = format!("no proposal or policy blocks {client} -> {server}");
             RequestError::new(message, advice!["remove its rules in ", Subcommand::Review])
         }))
+    }
+
+    /// Gives a row between two namespaces an entry for each call that its boundaries do not list, so
+    /// that the decision covers no other client or server.
+    fn name_calls(&mut self, row: &mut Row, index: &Index) {
+        let denying: BTreeSet<_> = row.entries.iter().map(|entry| entry.object.clone()).collect();
+        row.entries.retain(|entry| entry.listing != Listing::Missing);
+
+        let calls: Vec<_> = row.rows_of_calls().collect();
+        for policy in denying.iter().filter_map(|key| self.changes.get(self.store, key)) {
+            let violations = policy.listed_violations();
+            let listed: BTreeSet<_> =
+                violations.map(|own| ConnectionKey::of_call(policy, own)).collect();
+            let unlisted = calls.iter().filter(|call| !listed.contains(&call.key()));
+            row.entries.extend(unlisted.filter_map(|call| Entry::unlisted(policy, call, index)));
+        }
+
+        let names = calls.iter().map(Row::names);
+        self.calls.extend(names.map(|(client, server)| format!("{client} -> {server}")));
+    }
+
+    /// Removes the decision about `row` from the annotations at both ends. A default-deny has those
+    /// of the boundary that it has replaced.
+    fn remove_annotations(&mut self, id: &str, row: &Row) -> Result<(), RequestError> {
+        let store = self.store;
+        let key = row.key();
+        let namespaces = [&row.client, &row.server].into_iter().flat_map(|end| &end.namespace);
+        let objects = namespaces
+            .filter(|name| store.may_change(name))
+            .flat_map(|name| store.objects_in(name));
+        for object in
+            objects.filter(|own| KeptBlocked::annotated(own).contains_key(&key.to_string()))
+        {
+            let changed = self.changes.get_mut(store, &object.key())?;
+            KeptBlocked::annotate(&mut changed.after, &key, None);
+            changed.add_connection(id);
+        }
+        Ok(())
     }
 
     fn decide(&mut self, id: &str, entry: &Entry) -> Result<(), RequestError> {
@@ -216,7 +265,7 @@ impl<S: StoreView> Deciding<'_, S> {
     }
 
     fn into_plan(self) -> Plan {
-        let Self { store, reason, changes } = self;
+        let Self { store, reason, changes, calls } = self;
         let (negation, colon) = if reason.is_some() { ("", "") } else { ("no longer ", ":") };
         let mut plan = Plan::default();
         for Changed { after, connections, entries, .. } in changes.into_ordered() {
@@ -243,6 +292,11 @@ impl<S: StoreView> Deciding<'_, S> {
                     summary.join(", ") + &reason.unwrap_or_default(),
                 );
             }
+        }
+        if reason.is_some() && !calls.is_empty() && !plan.operations.is_empty() {
+            let calls = list_some(calls, 5);
+            let text = format!("this covers only {calls}; other calls get a new question");
+            plan.follow_ups.push(Level::Info.message(text));
         }
         let ids: Vec<_> =
             plan.results.iter().filter_map(|result| result.violation.as_deref()).collect();

@@ -40,7 +40,8 @@ pub enum ConnectionRef {
 /// The table of a store, with its rows by ID.
 pub(crate) struct Selection<'a, S> {
     store: &'a S,
-    index: &'a Index,
+    pub(crate) index: &'a Index,
+    traffic: Option<&'a RecordedTraffic>,
     pub(crate) table: Table,
     /// The policies that are not stored yet.
     pub(crate) changes: Changes,
@@ -63,7 +64,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
     pub(crate) fn new(
         store: &'a S,
         index: &'a Index,
-        traffic: Option<&RecordedTraffic>,
+        traffic: Option<&'a RecordedTraffic>,
     ) -> Result<Self, RequestError> {
         let objects = store.objects().iter().map(|stored| &stored.object);
         let edges = traffic.map_or(&[][..], |traffic| &traffic.edges);
@@ -113,7 +114,7 @@ impl<'a, S: StoreView> Selection<'a, S> {
                 );
             }
         }
-        Ok(Self { store, index, table, changes, by_id })
+        Ok(Self { store, index, traffic, table, changes, by_id })
     }
 
     /// Adds the connections that have a rule, since not all of them were recorded.
@@ -181,13 +182,41 @@ impl<'a, S: StoreView> Selection<'a, S> {
         row.entries.extend(entries.filter(|entry| is_hidden(&entry.item.peer)).cloned());
     }
 
+    /// The rows of the calls between the namespaces of `row` that a person keeps blocked.
+    pub(crate) fn decided_calls(&self, row: &Row) -> Vec<Row> {
+        let known = self.table.rows().get(&row.key()).into_iter().flat_map(Row::rows_of_calls);
+        let decided = known.filter(|call| self.table.is_kept_blocked(&call.key()));
+        decided.map(|call| self.table.rows().get(&call.key()).cloned().unwrap_or(call)).collect()
+    }
+
+    /// Reduces the calls of `rows` between two namespaces to those that their question shows, or if
+    /// all are decided, to these. An answer must not change the others.
+    fn retain_shown_calls(&self, rows: &mut [Row]) {
+        let first = rows.first().filter(|row| !row.calls.is_empty());
+        let Some((first, traffic)) = first.zip(self.traffic) else { return };
+        let ends = [&first.client, &first.server].into_iter();
+        let namespaces: Vec<_> = ends.filter_map(|end| end.namespace.as_deref()).collect();
+        let questions = Table::of_boundaries(self.store, &namespaces, traffic);
+
+        for row in rows {
+            let decided = self.decided_calls(row);
+            if let Some(question) = questions.rows().get(&row.key()) {
+                row.calls.clone_from(&question.calls);
+            } else if !decided.is_empty() {
+                row.calls = decided.into_iter().map(|call| [call.client, call.server]).collect();
+            }
+        }
+    }
+
     fn find_id(&self, id: &str) -> Result<(String, Vec<Row>), RequestError> {
         let found =
             self.by_id.range(id.to_owned()..).take_while(|(known, _)| is_id_match(known, id));
         match found.collect::<Vec<_>>()[..] {
             [(id, keys)] => {
                 let rows = keys.iter().map(|key| self.with_both_ends(&self.table.rows()[key]));
-                Ok((id.clone(), rows.collect()))
+                let mut rows: Vec<_> = rows.collect();
+                self.retain_shown_calls(&mut rows);
+                Ok((id.clone(), rows))
             }
             [] => Err(identifier::explain_missing(self.store, id).unwrap_or_else(|| {
                 let command =

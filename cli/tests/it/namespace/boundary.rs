@@ -51,6 +51,11 @@ fn exported(environment: &Environment, namespace: &str) -> Vec<String> {
 
 /// Learns calls of `partner/billing` to `api` on this port, in the form of the scraper's flows.
 pub(super) fn learn_partner(environment: &Environment, port: u16) {
+    learn_client(environment, ("partner", "billing"), port);
+}
+
+/// The same for the Deployment with this namespace and name.
+fn learn_client(environment: &Environment, (namespace, name): (&str, &str), port: u16) {
     let recorded = environment.read("flows.jsonl");
     let of_scraper =
         recorded.lines().filter(|line| line.contains("prometheus-0") && line.contains(":9102"));
@@ -58,9 +63,9 @@ pub(super) fn learn_partner(environment: &Environment, port: u16) {
     let flows = flows
         .join("\n")
         .replace("2026-09-01T08", "2026-09-02T10")
-        .replace("prometheus-0", "billing-6f5d9c7d8-4tsvd")
-        .replace("prometheus", "billing")
-        .replace("monitoring", "partner")
+        .replace("prometheus-0", &format!("{name}-6f5d9c7d8-4tsvd"))
+        .replace("prometheus", name)
+        .replace("monitoring", namespace)
         .replace("StatefulSet", "Deployment")
         .replace("10.244.2.40", "10.244.2.77")
         .replace("12006", "12077")
@@ -141,6 +146,79 @@ fn an_answer_about_a_namespace_outlasts_the_boundary(#[case] verb: &str, #[case]
     assert!(!works(&environment, partner, "deployment/cache:8080"));
     assert!(!works(&environment, "deployment/cache", "statefulset/db:22"));
     assert!(!exported(&environment, "shop").concat().contains("boundary"));
+}
+
+/// The protected shop after a neighbor of the scraper has called its port, and the ID of that row.
+fn with_stray_call() -> (Environment, String) {
+    let environment = protected();
+    for name in ["dashboard", "exporter"] {
+        let mut neighbor = workload("Deployment", name, &json!({"app": name}), &[]);
+        neighbor["metadata"]["namespace"] = "monitoring".into();
+        add_objects(&environment, &[neighbor]);
+    }
+    learn_client(&environment, ("monitoring", "dashboard"), 9102);
+
+    let row = &undecided(&environment, PROTECT)[0];
+    assert_eq!(row["client"], "namespace/monitoring");
+    let id = row["id"].as_str().unwrap().to_owned();
+    (environment, id)
+}
+
+#[test]
+fn an_ack_removes_no_rule_of_another_client() {
+    let (environment, id) = with_stray_call();
+    let run = environment.run(&format!("ack {id} --reason unwanted --dir policies"));
+    let covered = "covers only monitoring/deployment/dashboard -> shop/deployment/api;";
+    assert!(run.code == 0 && run.stderr.contains(covered), "{run}");
+
+    environment.run_ok(TIGHTEN);
+    assert!(!json!(undecided(&environment, PROTECT)).to_string().contains("monitoring"));
+    protect(&environment, PROTECT, "ack");
+    assert!(works(&environment, "monitoring/statefulset/prometheus", "deployment/api:9102"));
+    assert!(!works(&environment, "monitoring/deployment/dashboard", "deployment/api:9102"));
+}
+
+#[test]
+fn an_ack_hides_no_other_client_and_can_be_undone() {
+    let (environment, id) = with_stray_call();
+    let calls = || {
+        let rows = environment.run_ok("violations -n shop --no-headers --dir policies");
+        rows.split_whitespace().last().unwrap_or_default().to_owned()
+    };
+    environment.run_ok(&format!("ack {id} --reason unwanted --dir policies"));
+    environment.run_ok(&format!("ack {id} --reason unwanted --dir policies"));
+    assert_eq!(calls(), "");
+
+    learn_client(&environment, ("monitoring", "exporter"), 9102);
+    assert_eq!(calls(), "monitoring/deployment/exporter->shop/deployment/api");
+
+    environment.run_ok(&format!("ack {id} --undo --dir policies"));
+    assert!(calls().starts_with("monitoring/deployment/dashboard->"), "{}", calls());
+}
+
+#[test]
+fn an_ack_can_be_undone_after_the_boundary_is_gone() {
+    let (environment, id) = with_stray_call();
+    environment.run_ok(&format!("ack {id} --reason unwanted --dir policies"));
+    environment.run_ok(TIGHTEN);
+    protect(&environment, PROTECT, "ack");
+    learn_client(&environment, ("monitoring", "dashboard"), 9102);
+
+    let rows = environment.run_ok("violations -n shop --acknowledged --dir policies");
+    let row = rows.lines().find(|row| row.contains("dashboard")).unwrap();
+    environment.run_ok(&format!("ack {} --undo --dir policies", &row[..9]));
+    let asked = undecided(&environment, PROTECT);
+    assert_eq!(asked[0]["client"], "monitoring/deployment/dashboard");
+}
+
+#[test]
+fn tightening_keeps_an_undecided_neighbor_of_an_allowed_client_out() {
+    let (environment, _) = with_stray_call();
+    environment.run_ok(TIGHTEN);
+
+    protect(&environment, PROTECT, "ack");
+    assert!(works(&environment, "monitoring/statefulset/prometheus", "deployment/api:9102"));
+    assert!(!works(&environment, "monitoring/deployment/dashboard", "deployment/api:9102"));
 }
 
 #[test]

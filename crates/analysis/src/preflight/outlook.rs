@@ -204,7 +204,7 @@ impl<'a> Outlook<'a> {
         let mut unknown = Vec::new();
         for finding in self.findings.get(&(key.namespace, key.name)).into_iter().flatten() {
             let Finding { connection, direction, doubt, .. } = finding;
-            if kept_blocked.contains(&connection.stored_key(self.index)) {
+            if kept_blocked.contains_denied_by(object, &connection.stored_key(self.index)) {
                 continue;
             }
             if let Some(doubt) = doubt {

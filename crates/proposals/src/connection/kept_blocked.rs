@@ -49,7 +49,7 @@ impl KeptBlocked {
 
     /// Adds the decisions in `object`.
     pub fn add(&mut self, object: &Resource) {
-        let key = |violation| ConnectionKey::of_violation(object, violation);
+        let key = |violation| ConnectionKey::of_call(object, violation);
         let items = object.uncovered().iter().filter(|item| item.accepted);
         self.decided.extend(items.filter_map(|item| ConnectionKey::of_item(object, item)));
         self.decided.extend(object.acknowledged().iter().map(|entry| key(&entry.violation)));
@@ -57,7 +57,9 @@ impl KeptBlocked {
             .violations()
             .iter()
             .filter(|violation| is_meant_to_pass(object.evidence(), violation));
-        self.failing.extend(failing.map(key));
+        self.failing.extend(failing.flat_map(|violation| {
+            [key(violation), ConnectionKey::of_violation(object, violation)]
+        }));
         self.by_name.extend(Self::annotated(object).into_keys());
     }
 
@@ -74,6 +76,20 @@ impl KeptBlocked {
             Some(reason) => all.insert(connection.to_string(), reason.to_owned()),
             None => all.remove(&connection.to_string()),
         };
+        Self::set_annotated(object, &all);
+    }
+
+    /// Removes those about the calls from the namespace `client` to the namespace `server` on a port.
+    pub fn remove_between(object: &mut Resource, [client, server]: [&str; 2], port_name: &str) {
+        let is_in = |end: &str, namespace| match end.split('/').collect::<Vec<_>>()[..] {
+            ["namespace", own] | [own, _, _] => own == namespace,
+            _ => false,
+        };
+        let mut all = Self::annotated(object);
+        all.retain(|name, _| match name.split(' ').collect::<Vec<_>>()[..] {
+            [from, _, to, port] => !(is_in(from, client) && is_in(to, server) && port == port_name),
+            _ => true,
+        });
         Self::set_annotated(object, &all);
     }
 
@@ -99,7 +115,7 @@ impl KeptBlocked {
         let violations = source
             .acknowledged()
             .iter()
-            .map(|entry| (ConnectionKey::of_violation(source, &entry.violation), &*entry.reason));
+            .map(|entry| (ConnectionKey::of_call(source, &entry.violation), &*entry.reason));
 
         let listed =
             items.chain(violations).map(|(key, reason)| (key.to_string(), reason.to_owned()));
@@ -156,20 +172,23 @@ impl KeptBlocked {
         (!is_split).then_some(common)
     }
 
-    /// Whether the connection of a violation stays blocked. A boundary asks about namespaces, but a
-    /// person may have decided about the two workloads.
+    /// Whether the connection of a violation stays blocked.
     pub fn contains_violation(&self, policy: &Resource, violation: &Violation) -> bool {
-        self.contains(&ConnectionKey::of_violation(policy, violation))
-            || (boundary::is_member(policy) && self.contains(&ConnectionKey::of_denial(violation)))
+        self.contains_denied_by(policy, &ConnectionKey::of_call(policy, violation))
     }
 
-    /// Whether the connection stays blocked. A decision about `world` holds for each outside client,
-    /// and one about two namespaces for all their pods.
+    /// Whether a call that `policy` denies stays blocked. A decision that names only two namespaces
+    /// holds for what their boundary denies, and so never for a client that it admits.
+    pub fn contains_denied_by(&self, policy: &Resource, call: &ConnectionKey) -> bool {
+        let namespaces = call.for_namespaces().filter(|_| boundary::is_member(policy));
+        self.contains(call) || namespaces.is_some_and(|common| self.contains(&common))
+    }
+
+    /// Whether the connection stays blocked. A decision about `world` holds for each outside client.
     pub fn contains(&self, key: &ConnectionKey) -> bool {
         let is_decided = self.has(key)
             || (matches!(key.client, End::Outside(_)) && self.has(&key.for_world()))
-            || self.for_group(key).is_some_and(|common| self.has(&common))
-            || key.for_namespaces().is_some_and(|common| self.has(&common));
+            || self.for_group(key).is_some_and(|common| self.has(&common));
         is_decided && !self.failing.contains(key)
     }
 

@@ -28,7 +28,8 @@ pub fn block(
 ) -> Result<Plan, RequestError> {
     let mut selection = Selection::new(store, &traffic.index, Some(traffic))?;
     selection.add_rules();
-    let mut deciding = Deciding { store, reason: Some(reason), changes: selection.changes.clone() };
+    let mut deciding = Deciding::new(store, Some(reason));
+    deciding.changes = selection.changes.clone();
     let mut warnings = Vec::new();
     for connection in connections {
         let (id, mut rows) = selection.find(connection)?;
@@ -44,7 +45,7 @@ pub fn block(
                 advice![Subcommand::Explain, " shows what allows it; change that rule"],
             ));
         }
-        deciding.decide_rows(&id, &rows, &selection.table)?;
+        deciding.decide_rows(&id, rows, &selection)?;
     }
     let mut plan = deciding.into_plan();
     plan.warnings.extend(warnings);

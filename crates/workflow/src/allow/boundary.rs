@@ -168,10 +168,15 @@ impl<S: StoreView> Allowing<'_, S> {
         let ends = [row.client.clone(), row.server.clone()];
         let calls = if row.calls.is_empty() { &BTreeSet::from([ends]) } else { &row.calls };
         let mut added = Vec::new();
+        let mut on_all_ports = Vec::new();
         for [client, server] in calls {
             let (own, peer) = render::learned_direction(direction).subject_and_peer(client, server);
             let call = RuleEvidence::new(peer.clone(), row.port, row.protocol, Provenance::Manual);
-            added.extend(self.admissions.admit_call(&mut changed.after, own, call));
+            let rules = self.admissions.admit_call(&mut changed.after, own, call);
+            if rules.iter().any(|rule| rule.port.is_none()) {
+                on_all_ports.push(text::peer(peer));
+            }
+            added.extend(rules);
         }
 
         let listed = before.violations().iter();
@@ -183,7 +188,7 @@ impl<S: StoreView> Allowing<'_, S> {
         }
 
         date_new_rules(store, &before, &mut changed.after, None);
-        remove_answered(&mut changed.after, row, calls, &added);
+        remove_answered(&mut changed.after, row, &on_all_ports);
         for entry in entries {
             changed.after.remove_entry(&entry.item.id);
             entry.remove_annotation(&mut changed.after);
@@ -222,22 +227,16 @@ impl<S: StoreView> Allowing<'_, S> {
     }
 }
 
-/// Removes the violations of the boundary that the `added` rules allow, also those of other workloads.
-fn remove_answered(
-    boundary: &mut Resource,
-    row: &Row,
-    calls: &BTreeSet<[PeerRef; 2]>,
-    added: &[SingleRule],
-) {
-    let has_all_ports = added.iter().any(|rule| rule.port.is_none());
+/// Removes the violations and decisions of the boundary that its new rules answer, also those of other
+/// workloads. It has just admitted the peers with the names `on_all_ports`.
+fn remove_answered(boundary: &mut Resource, row: &Row, on_all_ports: &[String]) {
     let is_answered = |violation: &&Violation| {
         let peer = violation_peer(violation);
-        let is_caller = || calls.iter().flatten().any(|end| text::peer(end) == text::peer(peer));
         let is_admitted = peer.namespace.as_ref().is_some_and(|name| {
             admits_by_namespace(boundary, peer)
                 && has_namespace(boundary, name, violation.protocol, violation.dst_port)
         });
-        !violation.is_unexpected() && (is_admitted || (has_all_ports && is_caller()))
+        !violation.is_unexpected() && (is_admitted || on_all_ports.contains(&text::peer(peer)))
     };
     let answered = boundary.listed_violations().filter(is_answered);
     let ids: Vec<_> = answered.map(|violation| violation.id.clone()).collect();
@@ -245,8 +244,14 @@ fn remove_answered(
         boundary.remove_entry(id);
     }
 
-    if let Some(key) = row.key().for_namespaces() {
+    for key in row.keys_of_calls() {
         KeptBlocked::annotate(boundary, &key, None);
+    }
+    if let (Some(client), Some(server)) = (&row.client.namespace, &row.server.namespace)
+        && let peer = if *client == boundary.key().namespace { server } else { client }
+        && has_namespace(boundary, peer, row.protocol, row.port)
+    {
+        KeptBlocked::remove_between(boundary, [client, server], &row.key().port_name());
     }
 }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::{Provenance, RuleEvidence};
+use netenf_api::{Direction, Provenance, RuleEvidence, UncoveredPeer, UncoveredReason};
 use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::wording::list_some;
 use netenf_proposals::boundary::{admits_by_namespace, has_namespace, reaches, whole_namespace};
@@ -15,6 +15,7 @@ use netenf_proposals::lifecycle::{
     self, MatchedEvidence, Refusal, Resource, RuleKey, RuleWithEvidence, SingleRule, Verb,
     rules_with_evidence,
 };
+use netenf_proposals::merge::allows_item;
 use netenf_proposals::render;
 
 use crate::message::{Level, UserMessage};
@@ -26,8 +27,27 @@ use crate::table::rows_of_rules;
 /// Adds the dropped calls that a person has allowed to the recorded ones. An end that is closed later
 /// needs its rule too, and a Job may not repeat its call until then.
 pub fn expect_admitted_calls(store: &impl StoreView, traffic: &mut RecordedTraffic) {
-    if traffic.denied.is_empty() {
+    let mut calls: Vec<_> = admitted_attempts(store, traffic).into_iter().cloned().collect();
+    // No evidence says who has admitted a scraper or an ingress controller, so its calls are only
+    // asked about.
+    let of_discovering = traffic.denied.iter().filter(|edge| may_be_admitted(store, edge));
+    calls.extend(of_discovering.map(|edge| ObservedEdge { has_only_failed: true, ..edge.clone() }));
+    if calls.is_empty() {
         return;
+    }
+
+    let mut known: BTreeSet<_> = traffic.edges.iter().map(ConnectionKey::of_edge).collect();
+    calls.retain(|edge| known.insert(ConnectionKey::of_edge(edge)));
+    traffic.edges.extend(calls.into_iter().map(|edge| ObservedEdge { skipped: None, ..edge }));
+}
+
+/// The dropped calls that a person has allowed since.
+pub(crate) fn admitted_attempts<'a>(
+    store: &impl StoreView,
+    traffic: &'a RecordedTraffic,
+) -> Vec<&'a ObservedEdge> {
+    if traffic.denied.is_empty() {
+        return Vec::new();
     }
 
     let rules = store.objects().iter().flat_map(|stored| rows_of_rules(&stored.object));
@@ -39,15 +59,7 @@ pub fn expect_admitted_calls(store: &impl StoreView, traffic: &mut RecordedTraff
         is_admitted(store, edge)
             || (is_between_pods && allowed.contains(&ConnectionKey::of_edge(edge)))
     };
-    let mut admitted: Vec<_> = traffic.denied.iter().filter(is_allowed).collect();
-    if admitted.is_empty() {
-        return;
-    }
-
-    let recorded: BTreeSet<_> = traffic.edges.iter().map(ConnectionKey::of_edge).collect();
-    admitted.retain(|edge| !recorded.contains(&ConnectionKey::of_edge(edge)));
-    let calls = admitted.into_iter().map(|edge| ObservedEdge { skipped: None, ..edge.clone() });
-    traffic.edges.extend(calls);
+    traffic.denied.iter().filter(is_allowed).collect()
 }
 
 /// The proposal or the new policy of a workload with the rules that a person gave its exception, and
@@ -60,20 +72,27 @@ pub(crate) fn with_answers(
     let Some(direction) = object.direction() else { return Ok(object) };
     let Some(boundary) = store.find(&super::key(&namespace, direction)) else { return Ok(object) };
 
-    let (boundary, kept_blocked) = (&boundary.object, KeptBlocked::of([&boundary.object]));
+    let boundary = &boundary.object;
+    let mut exceptions = super::members(store, &namespace, direction);
+    exceptions.retain(|exception| exception.object.selector() == object.selector());
+
+    let kept_blocked = KeptBlocked::of([boundary]);
+    let violations = boundary.violations().iter();
+    let undecided: BTreeSet<_> =
+        violations.map(|own| ConnectionKey::of_call(boundary, own)).collect();
     let blocked = rows_of_rules(&object).filter(|(row, rule)| {
-        let namespace =
-            rule.peer.namespace.as_ref().filter(|_| admits_by_namespace(boundary, &rule.peer));
-        let is_outside =
-            namespace.is_some_and(|name| !reaches(boundary, name, rule.protocol, rule.port));
-        rule.provenance == Provenance::Observed && (is_outside || kept_blocked.contains(&row.key()))
+        let may_be_blocked = admits_by_namespace(boundary, &rule.peer)
+            || undecided.contains(&row.key())
+            || kept_blocked.contains(&row.key());
+        let mut members = exceptions.iter().map(|stored| &stored.object).chain([boundary]);
+        rule.provenance == Provenance::Observed
+            && may_be_blocked
+            && !members.any(|member| admits(member, rule))
     });
     for key in blocked.map(|(_, rule)| RuleKey::of(rule)).collect::<Vec<_>>() {
         object = lifecycle::refuse(&object, &key)?;
     }
 
-    let mut exceptions = super::members(store, &namespace, direction);
-    exceptions.retain(|exception| exception.object.selector() == object.selector());
     let rules = exceptions.into_iter().flat_map(|exception| rules_with_evidence(&exception.object));
     for RuleWithEvidence { direction, peer, port, evidence } in rules {
         let MatchedEvidence::Certain(entries) = evidence else { continue };
@@ -131,6 +150,42 @@ pub(crate) fn keep_answers(
         }
     }
     Ok(())
+}
+
+/// Whether a boundary or an exception allows the peer of a workload's `rule` on its port.
+fn admits(member: &Resource, rule: &RuleEvidence) -> bool {
+    let RuleEvidence { peer, selector, protocol, port, .. } = rule.clone();
+    let namespace = peer.namespace.as_ref().filter(|_| admits_by_namespace(member, &peer));
+    if namespace.is_some_and(|name| has_namespace(member, name, protocol, port)) {
+        return true;
+    }
+
+    let call = UncoveredPeer {
+        id: String::new(),
+        peer,
+        port,
+        selector,
+        extended_peer: None,
+        protocol,
+        reason: UncoveredReason::Late,
+        count: 0,
+        first_seen: None,
+        last_seen: None,
+        notes: Vec::new(),
+        accepted: false,
+    };
+    allows_item(member, &call)
+}
+
+/// Whether the server's boundary admits some pods of the client's namespace on all ports.
+fn may_be_admitted(store: &impl StoreView, edge: &ObservedEdge) -> bool {
+    let [client, server] = [&edge.source, &edge.destination].map(|end| end.peer.namespace.as_ref());
+    let Some((client, server)) = client.zip(server).filter(|(client, server)| client != server)
+    else {
+        return false;
+    };
+    let boundary = store.find(&super::key(server, Direction::Ingress));
+    boundary.is_some_and(|own| reaches(&own.object, client, render::protocol(edge.protocol), None))
 }
 
 fn is_admitted(store: &impl StoreView, edge: &ObservedEdge) -> bool {

@@ -1,16 +1,18 @@
 //! The rows of a boundary: one for two namespaces and a port, with the workloads as its evidence.
 
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Backend, UncoveredPeer, UncoveredReason};
 use netenf_learn::ClusterLookup as _;
 use netenf_objects::Index;
 use netenf_proposals::boundary::{is_member, namespace_peer, reaches};
-use netenf_proposals::connection::namespaces_of;
+use netenf_proposals::connection::{ConnectionKey, namespaces_of};
 use netenf_proposals::default_deny::is_for_all_pods;
 use netenf_proposals::lifecycle::peer::has_pods;
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::merge::allows_item;
 
-use super::{Entry, Row, Table, workload_of};
+use super::{Entry, Evaluation, Row, Table, workload_of};
+use crate::store_view::StoreView;
 
 impl Table {
     /// The row in which `policy` lists the call of `row`.
@@ -27,6 +29,32 @@ impl Table {
         let wide = self.get_or_insert(wide);
         wide.calls.insert([row.client, row.server]);
         wide
+    }
+
+    /// The table as it would be if the stored boundaries of these namespaces protected.
+    pub(crate) fn of_boundaries(
+        store: &impl StoreView,
+        namespaces: &[&str],
+        traffic: &RecordedTraffic,
+    ) -> Self {
+        let objects = namespaces.iter().flat_map(|name| store.objects_in(name));
+        let members: Vec<_> =
+            objects.filter(|object| object.as_policy().is_some() && is_member(object)).collect();
+        if members.is_empty() {
+            return Self::listed(
+                store.objects().iter().map(|stored| &stored.object),
+                &traffic.index,
+            );
+        }
+        Evaluation::new(&members, store.objects(), traffic).table
+    }
+
+    /// Whether the call is a question or stays blocked, so that only `allow` may give it a rule.
+    pub(crate) fn needs_person(&self, call: &ConnectionKey) -> bool {
+        let of_namespaces = call.for_namespaces().and_then(|key| self.rows.get(&key));
+        self.rows.contains_key(call)
+            || self.kept_blocked.contains(call)
+            || of_namespaces.is_some_and(|row| row.keys_of_calls().any(|key| key == *call))
     }
 
     /// Lets the boundaries among `policies` ask about the calls across them that were never answered.

@@ -94,8 +94,13 @@ impl Row {
     }
 
     /// The keys of the calls between its namespaces.
-    pub(super) fn keys_of_calls(&self) -> impl Iterator<Item = ConnectionKey> {
+    pub(crate) fn keys_of_calls(&self) -> impl Iterator<Item = ConnectionKey> {
         self.calls.iter().map(|ends| ConnectionKey::new(ends.each_ref(), self.protocol, self.port))
+    }
+
+    /// A row without entries for each call between its namespaces.
+    pub(crate) fn rows_of_calls(&self) -> impl Iterator<Item = Self> {
+        self.calls.iter().map(|ends| Self::new(ends.clone(), self.protocol, self.port))
     }
 
     /// The names of the client and the server.
