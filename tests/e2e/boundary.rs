@@ -35,14 +35,18 @@ const NEEDED: [(&str, &str); 8] = [
     (FRONTEND, "operand 8080"),
 ];
 
+/// Only the stranger calls it, so the agent learns no proposal for it.
+const VAULT: &str = "vault.wiki 8080";
+
 /// The servers after the release.
-const SERVERS: [&str; 6] = [
+const SERVERS: [&str; 7] = [
     "wiki-web.wiki 8080",
     "wiki-db.wiki 8080",
     "wiki-admin.wiki 9090",
     "wiki-search.wiki 8080",
     "wiki-cache-2.wiki-cache.wiki 8080",
     "operand.wiki 8080",
+    VAULT,
 ];
 
 #[test]
@@ -110,6 +114,8 @@ fn release(user: &User) {
         "-n=wiki run operand --image={AGNHOST} --port=8080 --expose --command -- httpd -f -p 8080"
     ))
     .unwrap();
+    user.deploy_in("wiki", "vault", &pod("node-1", "exec httpd -f -p 8080"));
+    user.kubectl("-n=wiki expose deployment/vault --port=8080").unwrap();
     await_needed_calls(user);
 }
 
@@ -139,6 +145,11 @@ fn tighten(user: &User, enforcer: Enforcer) {
     keep_trying(user, STRANGER, &SERVERS.map(|server| format!("-w 3 {server}")), "&&");
     // The stranger tries two ports, and the partner has tried one that it does not get.
     await_equal(|| questions(user).len(), &3);
+    // An answer covers only the calls that are listed.
+    wait("each call of the stranger is listed", || {
+        let words = "-n=wiki get wnp/namespace-boundary-ingress -o=jsonpath={..source.name}";
+        user.kubectl(words).unwrap().matches("stranger").count() >= SERVERS.len()
+    });
     for row in questions(user) {
         plugin(user, &format!("ack {} --reason unwanted -n wiki", &row[..9]));
     }

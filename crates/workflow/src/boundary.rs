@@ -36,7 +36,7 @@ mod summary;
 
 pub(crate) use admission::{Admissions, add_evidence};
 pub use answers::expect_admitted_calls;
-pub(crate) use answers::{keep_answers, warn_of_opened, with_answers};
+pub(crate) use answers::{admitted_attempts, keep_answers, warn_of_opened, with_answers};
 pub(crate) use summary::describe;
 
 /// A boundary with its exceptions, while rules are added to them.
@@ -209,7 +209,7 @@ impl<'a> Draft<'a> {
             }
         }
 
-        // What a status lists is a question, or has its answer.
+        // The edges of a cluster include the calls that its policies have blocked.
         let table = Table::listed(store.objects().iter().map(|stored| &stored.object), index);
         for edge in traffic.edges.iter().filter(|edge| edge.count > 0 && edge.skipped.is_none()) {
             let ends = render::learned_direction(direction)
@@ -218,8 +218,7 @@ impl<'a> Draft<'a> {
             if own.namespace.as_ref() != Some(&namespace) || edge.has_only_failed || has_own(&own) {
                 continue;
             }
-            let key = ConnectionKey::of_edge(edge);
-            if table.rows().contains_key(&key) || table.is_kept_blocked(&key) {
+            if table.needs_person(&ConnectionKey::of_edge(edge)) {
                 continue;
             }
 

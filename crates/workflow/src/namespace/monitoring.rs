@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::{Provenance, RuleEvidence};
 use netenf_learn::RECORDED_NOTE;
-use netenf_proposals::connection::Opening;
+use netenf_proposals::connection::{ConnectionKey, Opening};
 use netenf_proposals::lifecycle::{Resource, ResourceKey, Verb};
 
 use super::{
@@ -22,7 +22,7 @@ use crate::message::RequestError;
 use crate::plan::Plan;
 use crate::promote::{PromoteRequest, promote_selected};
 use crate::store_view::StoreView;
-use crate::table::{Evaluation, Table};
+use crate::table::{Entry, Evaluation, Row, Table};
 
 /// The policies of one namespace, before the traffic is evaluated.
 struct Draft<'a, S> {
@@ -35,6 +35,13 @@ struct Draft<'a, S> {
     /// The policies of the workloads and directions without a proposal.
     new: Vec<Resource>,
     goes_back: bool,
+}
+
+/// A recorded call that gets its rules without a question.
+struct LearnableCall<'a> {
+    row: &'a Row,
+    /// Whether it was dropped, and a person has allowed it since.
+    is_allowed: bool,
 }
 
 /// Gives each namespace the policies of its scopes, in monitor mode. A direction that is protected with
@@ -56,7 +63,8 @@ pub fn monitor_namespaces<S: StoreView>(
     let new: BTreeSet<ResourceKey> = new.map(Resource::key).collect();
     if !new.is_empty() {
         let table = evaluate(&drafts);
-        drafts = drafts.into_iter().map(|draft| draft?.with_recorded_rules(&table, &new)).collect();
+        let learnable = learnable_calls(store, namespaces, traffic, &table, &new);
+        drafts = drafts.into_iter().map(|draft| draft?.with_recorded_rules(&learnable)).collect();
     }
 
     let table = evaluate(&drafts);
@@ -104,31 +112,19 @@ impl<'a, S: StoreView> Draft<'a, S> {
         self.present.iter().chain(&self.new)
     }
 
-    /// Gives the new policies the rules for the recorded calls between pods that only policies among
-    /// `all_new` deny. Learning would have added them, if it had proposals for these workloads.
-    fn with_recorded_rules(
-        mut self,
-        table: &Table,
-        all_new: &BTreeSet<ResourceKey>,
-    ) -> Result<Self, S::Error> {
+    /// Gives the new policies the rules for these calls.
+    fn with_recorded_rules(mut self, calls: &[LearnableCall<'_>]) -> Result<Self, S::Error> {
         let index = &self.traffic.index;
         let writer = RuleWriter { store: self.store, index, by: AllowBy::Narrowest };
-        for (key, row) in table.rows() {
-            let is_learnable = || {
-                row.entries.iter().all(|entry| {
-                    all_new.contains(&entry.object)
-                        && entry.item.count > 0
-                        && entry.item.selector.is_some()
-                        && entry.opening == Opening::Narrowest
-                })
-            };
+        for LearnableCall { row, is_allowed } in calls {
             let own = row.entries.iter().filter(|entry| entry.object.namespace == self.namespace);
-            // A call that is only declared, or that needs a wider rule, is left to a person.
-            for entry in own.filter(|_| is_learnable()) {
+            for entry in own {
                 if let Some(policy) = self.new.iter_mut().find(|new| new.key() == entry.object) {
                     let before = policy.evidence().to_vec();
-                    writer.open(policy, entry, &key.id(), &mut Plan::default())?;
-                    mark_as_recorded(policy, &before);
+                    writer.open(policy, entry, &row.key().id(), &mut Plan::default())?;
+                    if !is_allowed {
+                        mark_as_recorded(policy, &before);
+                    }
                 }
             }
         }
@@ -165,6 +161,40 @@ impl<'a, S: StoreView> Draft<'a, S> {
             ..NamespacePlan::default()
         })
     }
+}
+
+/// The recorded calls between pods that only the `new` policies deny in `table`. Learning would have
+/// added them, if it had proposals for these workloads.
+fn learnable_calls<'a>(
+    store: &impl StoreView,
+    namespaces: &[&str],
+    traffic: &RecordedTraffic,
+    table: &'a Table,
+    new: &BTreeSet<ResourceKey>,
+) -> Vec<LearnableCall<'a>> {
+    // A call that is only declared, or that needs a wider rule, is left to a person.
+    let has_narrow_rule = |entry: &Entry| {
+        new.contains(&entry.object)
+            && entry.item.count > 0
+            && entry.item.selector.is_some()
+            && entry.opening == Opening::Narrowest
+    };
+    let mut rows: Vec<_> = table.rows().iter().collect();
+    rows.retain(|(_, row)| row.entries.iter().all(has_narrow_rule));
+    if rows.is_empty() {
+        return Vec::new();
+    }
+
+    // So is one that was blocked: the edges of a cluster include its violations.
+    let before = Table::of_boundaries(store, namespaces, traffic);
+    let failed = traffic.edges.iter().filter(|edge| edge.has_only_failed);
+    let failed: BTreeSet<_> = failed.map(ConnectionKey::of_edge).collect();
+    rows.retain(|(key, _)| !before.needs_person(key) && !failed.contains(key));
+
+    let allowed = boundary::admitted_attempts(store, traffic);
+    let allowed: BTreeSet<_> = allowed.into_iter().map(ConnectionKey::of_edge).collect();
+    let call = |(key, row)| LearnableCall { row, is_allowed: allowed.contains(key) };
+    rows.into_iter().map(call).collect()
 }
 
 /// Notes that no person has chosen the rules that were not there `before`. Only the agent and `learn`
