@@ -2,6 +2,7 @@
 
 mod agent_version;
 mod benchmark;
+mod blocked_calls;
 mod counts;
 mod failure;
 mod learning_proposal;

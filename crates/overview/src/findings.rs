@@ -14,6 +14,7 @@ use crate::report::{Check, Finding, ObjectName, Severity};
 use crate::rule::WrittenRule;
 use crate::traffic::Traffic;
 
+mod blocked_calls;
 mod breadth;
 mod denied;
 mod egress;
@@ -53,6 +54,7 @@ pub(crate) fn find<'a>(
     let (findings, notes, explained, misnumbered) = Default::default();
     let mut audit = Audit { cluster, traffic, findings, notes, explained, misnumbered };
     unexpected_denials::check(&mut audit);
+    blocked_calls::check(&mut audit);
     enforcement::check(&mut audit);
     breadth::check(&mut audit);
     selectors::check(&mut audit);
@@ -82,7 +84,11 @@ fn identify(cluster: &Cluster<'_>, findings: &mut [Finding]) {
         let whole = format!("{} {object}", check.name());
         match check {
             Check::DeniedConnection => {}
-            Check::NoPod | Check::EmptyPeer | Check::SplitPeer | Check::AllowsEverything => {
+            Check::NoPod
+            | Check::EmptyPeer
+            | Check::SplitPeer
+            | Check::AllowsEverything
+            | Check::AllowsBlocked => {
                 identity.push(format!("{whole} {message}"));
             }
             Check::NoDns => {

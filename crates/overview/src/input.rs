@@ -38,6 +38,8 @@ pub struct Input<'a> {
     pub unread: Vec<String>,
     /// The recorded connections.
     pub edges: &'a [ObservedEdge],
+    /// The attempts that were denied, except those that a cluster lists as violations.
+    pub attempts: &'a [ObservedEdge],
     /// When they were recorded.
     pub timeline: &'a Timeline,
     /// Whether no connection was dropped at a limit.

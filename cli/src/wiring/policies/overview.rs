@@ -281,6 +281,7 @@ impl Inventory {
             unchecked: &self.declared.unchecked,
             unseen: &self.declared.unseen,
             edges: &self.traffic.edges,
+            attempts: &self.traffic.denied,
             timeline: &self.traffic.timeline,
             has_all_edges: self.traffic.is_complete,
             usage: self.unused_for.filter(|_| self.traffic.is_complete).map(|limit| Usage {

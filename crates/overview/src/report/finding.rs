@@ -74,6 +74,7 @@ pub enum Check {
     NoDns,
     OneSided,
     AllowsEverything,
+    AllowsBlocked,
     Metadata,
     Shadowed,
     WideRule,
@@ -111,7 +112,7 @@ impl Severity {
 
 impl Check {
     /// All checks. New ones come last, so that the rules of SARIF keep their positions.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::NotEnforced,
         Self::NoPod,
         Self::EmptyPeer,
@@ -128,6 +129,7 @@ impl Check {
         Self::DeniedConnection,
         Self::OpenPort,
         Self::DnsTcp,
+        Self::AllowsBlocked,
     ];
 
     /// Its name in the output and in annotations.
@@ -162,6 +164,9 @@ impl Check {
             Self::NoDns => ("no-dns", "Egress is allowed, but DNS is not"),
             Self::OneSided => ("one-sided", "One end allows what the other end denies"),
             Self::AllowsEverything => ("allows-everything", "A rule allows everything"),
+            Self::AllowsBlocked => {
+                ("allows-blocked", "A promotion made a rule from a blocked call")
+            }
             Self::Metadata => ("metadata", "Pods can reach the cloud's metadata address"),
             Self::Shadowed => ("shadowed", "Another rule decides all that a rule matches"),
             Self::WideRule => ("wide-rule", "A rule is far wider than its use"),

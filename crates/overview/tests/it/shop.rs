@@ -93,6 +93,7 @@ pub(crate) fn with_input<T>(
         idle: Vec::new(),
         unread: Vec::new(),
         edges: &[],
+        attempts: &[],
         timeline: &Timeline::AgentUntil(0),
         has_all_edges: true,
         is_installed: false,
