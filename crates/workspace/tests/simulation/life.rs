@@ -111,7 +111,8 @@ impl Life {
         life.wait(scope::OVERLAP);
         let calls = CALLS.iter().chain(&life.person.known);
         for call in calls.filter(|call| setup.plugin.covers(**call) && life.is_in_scope(**call)) {
-            let is_meant = call.is_needed && life.person.known.contains(call);
+            let is_meant = (call.is_needed && life.person.known.contains(call))
+                || life.person.tolerated.contains(call);
             // A hook has only the labels of its release, so its rule is for all of these pods.
             let of_hook = |name| Call::needed(Host::Pod(name), call.server, call.port);
             let is_learned = [*call, of_hook("seed-1"), of_hook("seed-2")]

@@ -19,6 +19,7 @@ use crate::world::{
     BACKUP_TO_OUTSIDE, MIGRATION, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_RECORDS, WEB_TO_STRANGER,
 };
 use crate::world::{CALLS, CROSSING_CALLS, DEPLOYMENTS, Plugin, Setup};
+use crate::world::{INGRESS_TO_WEB, STRANGER_BESIDE_INGRESS, STRANGER_TO_QUEUE};
 
 mod agent;
 mod cluster;
@@ -97,7 +98,7 @@ fn event_with_scopes() -> impl Strategy<Value = Event> {
     let direction = prop::sample::select(&[None, Some(Ingress), Some(Egress)][..]);
     prop_oneof![
         20 => event(),
-        3 => prop::sample::select(&CROSSING_CALLS[..]).prop_map(Call),
+        8 => prop::sample::select(&CROSSING_CALLS[..]).prop_map(Call),
         3 => Just(Protect),
         4 => (scope, direction).prop_map(|(scope, direction)| Choose(scope, direction)),
         1 => prop::sample::select(&DEPLOYMENTS[..]).prop_map(Narrow),
@@ -146,6 +147,18 @@ fn the_guarantees_hold_from_one_scope_to_the_other(
     events.extend([Choose(Workload, None), Protect, Wait(700), Protect, Follow, Follow]);
     events.extend([Open("web", Opening::Demote), Protect, Follow, Choose(Namespace, None), Demote]);
     Life::run(setup, &events);
+}
+
+#[rstest]
+#[case::a_stranger_has_tried(&[Call(STRANGER_TO_QUEUE), Wait(10)])]
+#[case::a_stranger_is_acknowledged(&[Call(STRANGER_TO_QUEUE), Wait(10), Follow])]
+#[case::a_neighbor_of_an_allowed_client_is_acknowledged(&[Call(INGRESS_TO_WEB), Wait(10), Follow, Wait(10), Call(INGRESS_TO_WEB), Call(STRANGER_BESIDE_INGRESS), Wait(10), Follow])]
+#[case::a_neighbor_of_an_acknowledged_client_is_allowed(&[Call(STRANGER_BESIDE_INGRESS), Wait(10), Follow, Call(INGRESS_TO_WEB), Wait(10), Follow])]
+fn the_guarantees_hold_while_tightening_if(
+    #[values(CILIUM, CALICO, ISTIO, FOLDER)] setup: Setup,
+    #[case] events: &[Event],
+) {
+    Life::run(setup, &[&[BOUNDARY, Protect], events, &[Wait(10), Choose(Workload, None)]].concat());
 }
 
 #[rstest]

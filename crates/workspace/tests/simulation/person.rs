@@ -19,6 +19,8 @@ pub(crate) struct Person {
     pub(crate) blocked: Vec<Connection>,
     /// Each call that has its answer, with the ID of the question.
     pub(crate) answered: BTreeSet<(Call, String)>,
+    /// The unwanted calls that the person has allowed, since their question also showed a needed one.
+    pub(crate) tolerated: BTreeSet<Call>,
     /// Whether the person has accepted the unknown kind of a release.
     pub(crate) has_accepted_kind: bool,
 }
@@ -38,6 +40,9 @@ impl Person {
         calls.retain(|call| !self.answered.contains(&(*call, id.clone())));
         assert!(!calls.is_empty(), "asked once: {connection} has its answer already");
         let is_needed = calls.iter().any(|call| call.is_needed);
+        if is_needed && !connection.calls().is_empty() {
+            self.tolerated.extend(calls.iter().filter(|call| !call.is_needed));
+        }
         calls.retain(|call| call.is_needed == is_needed);
         self.answered.extend(calls.iter().map(|call| (*call, id.clone())));
 
@@ -84,13 +89,13 @@ impl Person {
     }
 }
 
-/// Whether a reader recognizes `call` in the row.
+/// Whether a reader recognizes `call` in the row. A row about two namespaces stands only for the
+/// calls that it shows.
 pub(crate) fn stands_for(connection: &Connection, call: Call) -> bool {
     let is_named = |host: Host, text: &str| match host {
         Host::Pod(name) => {
             let workload = workload(name);
             text == qualified_name(&workload)
-                || text == format!("namespace/{}", workload.namespace)
                 || text == format!("{}/serviceaccount/{}", workload.namespace, account(name))
         }
         Host::Outside(address) => {
@@ -99,7 +104,11 @@ pub(crate) fn stands_for(connection: &Connection, call: Call) -> bool {
                 || (call == WEB_TO_OUTSIDE && text.ends_with(DECLARED_NAME))
         }
     };
+    let has_ends =
+        |(client, server)| is_named(call.client, client) && is_named(call.server, server);
+
+    let calls = connection.calls();
+    let mut shown = calls.iter().filter_map(|ends| ends.split_once(" -> "));
     connection.ports() == format!("{}/TCP", call.port)
-        && is_named(call.client, connection.client())
-        && is_named(call.server, connection.server())
+        && (has_ends((connection.client(), connection.server())) || shown.any(has_ends))
 }

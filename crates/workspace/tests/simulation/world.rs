@@ -43,6 +43,15 @@ pub(crate) const BACKUP_TO_OUTSIDE: Call =
 pub(crate) const MIGRATION: Call = Call::needed(Host::Pod("migrate"), Host::Pod("db"), 5432);
 pub(crate) const POOL: Call = Call::needed(Host::Pod("worker"), Host::Pod("records"), 6379);
 
+/// No other call reaches `queue`, so it has no proposal.
+pub(crate) const STRANGER_TO_QUEUE: Call =
+    Call::unwanted(Host::Pod("stranger"), Host::Pod("queue"), 9102);
+
+/// A boundary admits an ingress controller by its own pods, and so not its neighbor on the same port.
+pub(crate) const INGRESS_TO_WEB: Call = Call::needed(Host::Pod("traefik"), Host::Pod("web"), 8081);
+pub(crate) const STRANGER_BESIDE_INGRESS: Call =
+    Call::unwanted(Host::Pod("stranger"), Host::Pod("web"), 8081);
+
 pub(crate) static CALLS: [Call; 10] = [
     WEB_TO_DB,
     WEB_TO_RECORDS,
@@ -57,10 +66,13 @@ pub(crate) static CALLS: [Call; 10] = [
 ];
 
 /// Further calls across the boundary of the namespace.
-pub(crate) static CROSSING_CALLS: [Call; 3] = [
+pub(crate) static CROSSING_CALLS: [Call; 6] = [
     Call::needed(Host::Pod("stranger"), Host::Pod("web"), 8080),
     Call::needed(Host::Pod("web"), Host::Pod("stranger"), 9000),
     Call::unwanted(Host::Pod("worker"), Host::Pod("stranger"), 9001),
+    STRANGER_TO_QUEUE,
+    INGRESS_TO_WEB,
+    STRANGER_BESIDE_INGRESS,
 ];
 
 /// What stays the same during one life.
@@ -151,7 +163,7 @@ impl Call {
 
 impl World {
     pub(crate) fn new(setup: Setup) -> Self {
-        let names = DEPLOYMENTS.into_iter().chain(["queue", "stranger", "coredns"]);
+        let names = DEPLOYMENTS.into_iter().chain(["queue", "stranger", "traefik", "coredns"]);
         Self { setup, running: names.map(|name| (name, START - 3_600)).collect() }
     }
 
@@ -284,7 +296,7 @@ pub(crate) fn workload(name: &str) -> Workload {
         "migrate" | "seed-1" | "seed-2" => Workload::new(NAMESPACE, "Job", name),
         "queue" | SECOND_REPLICA => Workload::new(NAMESPACE, "StatefulSet", "queue"),
         NEW_ACCOUNT => workload("worker"),
-        "stranger" => Workload::new("other", "Deployment", name),
+        "stranger" | "traefik" => Workload::new("other", "Deployment", name),
         "coredns" => Workload::new("kube-system", "Deployment", name),
         _ => Workload::new(NAMESPACE, "Deployment", name),
     }
@@ -311,7 +323,7 @@ pub(crate) fn time(seconds: i64) -> Time {
 /// The labels of a pod, as Helm charts write them.
 pub(crate) fn labels(name: &str) -> BTreeMap<String, String> {
     let labels: &[_] = match name {
-        "stranger" | "coredns" | "cilium" | "calico-node" | "ztunnel" | "debug" => {
+        "stranger" | "traefik" | "coredns" | "cilium" | "calico-node" | "ztunnel" | "debug" => {
             return [("app".to_owned(), name.to_owned())].into();
         }
         "db" => &[("name", "postgresql"), ("instance", "shop"), ("component", "primary")],
