@@ -1,12 +1,9 @@
 //! Every line through the decoder of every log: errors are safe to print, and a flow stays the same
 //! in the agent's format.
 
-#![no_main]
-
-use libfuzzer_sys::fuzz_target;
 use netenf_flows::{FORMATS, Record, netenf};
 
-fuzz_target!(|data: &[u8]| {
+pub(crate) fn check(data: &[u8]) {
     for format in FORMATS.iter().filter(|format| format.is_log) {
         let mut decoder = format.decoder();
         for line in data.split(|byte| *byte == b'\n') {
@@ -21,4 +18,4 @@ fuzz_target!(|data: &[u8]| {
             }
         }
     }
-});
+}

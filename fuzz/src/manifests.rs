@@ -1,12 +1,9 @@
 //! Manifests, the policies that are derived from them, and their order.
 
-#![no_main]
-
-use libfuzzer_sys::fuzz_target;
 use netenf_derive::{Documents, Language, Options, Plugin, backend, derive, order};
 use netenf_objects::object::Detail;
 
-fuzz_target!(|data: &[u8]| {
+pub(crate) fn check(data: &[u8]) {
     let mut manifests = Documents::default();
     manifests
         .read("fuzz", data, Detail::Declared, "default")
@@ -29,4 +26,4 @@ fuzz_target!(|data: &[u8]| {
         policies,
         Language::NetworkPolicy,
     ));
-});
+}

@@ -1,12 +1,9 @@
 //! Kubernetes objects in YAML and JSON, their index, and the policies in it.
 
-#![no_main]
-
-use libfuzzer_sys::fuzz_target;
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, Entry, read_objects};
 
-fuzz_target!(|data: &[u8]| {
+pub(crate) fn check(data: &[u8]) {
     for detail in [Detail::Used, Detail::All] {
         let mut index = Index::default();
         let result = read_objects("fuzz", data, detail, &mut |entry| {
@@ -16,4 +13,4 @@ fuzz_target!(|data: &[u8]| {
         });
         assert!(result.is_ok(), "reading from memory cannot fail: {result:?}");
     }
-});
+}

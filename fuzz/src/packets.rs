@@ -1,8 +1,5 @@
 //! What the enforcer reads from the wire: headers of packets, and DNS answers over UDP and TCP.
 
-#![no_main]
-
-use libfuzzer_sys::fuzz_target;
 use netenf_node::enforcer::fuzzing;
 
 const RESOLVER: [u8; 4] = [10, 96, 0, 10];
@@ -20,8 +17,8 @@ fn segment(sequence: usize, payload: &[u8]) -> Vec<u8> {
     [&ip.concat(), &tcp.concat(), payload].concat()
 }
 
-// Few random inputs are valid, so each is also the change of a valid answer, and a TCP stream.
-fuzz_target!(|data: &[u8]| {
+/// Few random inputs are valid, so each is also the change of a valid answer, and a TCP stream.
+pub(crate) fn check(data: &[u8]) {
     let mut changed = ANSWER.to_vec();
     for [position, byte] in data.as_chunks().0 {
         changed[usize::from(*position) % ANSWER.len()] = *byte;
@@ -29,4 +26,4 @@ fuzz_target!(|data: &[u8]| {
     let (first, second) = data.split_at(data.len() / 2);
     let packets = [data, &changed, &segment(0, first), &segment(first.len(), second)];
     fuzzing::parse(vec![RESOLVER.into()], packets.into_iter());
-});
+}

@@ -1,13 +1,10 @@
 //! Recordings of flows in every format, compressed or not: each line is counted once.
 
-#![no_main]
-
 use std::io::Cursor;
 
-use libfuzzer_sys::fuzz_target;
 use netenf_flows::{Input, Options, Replay};
 
-fuzz_target!(|data: &[u8]| {
+pub(crate) fn check(data: &[u8]) {
     let reader = Box::new(Cursor::new(data.to_vec()));
     let input = Input::Reader { name: "fuzz".to_owned(), reader };
     let mut replay = Replay::new(vec![input], Options::default()).expect("a reader can be opened");
@@ -15,4 +12,4 @@ fuzz_target!(|data: &[u8]| {
     let summary = replay.summary();
     let counted = summary.records + summary.blank + summary.ignored + summary.bad;
     assert_eq!(summary.lines, counted, "{summary:?}");
-});
+}

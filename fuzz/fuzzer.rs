@@ -1,0 +1,15 @@
+//! Fuzzes the parser that the variable `NETENF_FUZZ` names.
+
+#![no_main]
+
+use std::sync::LazyLock;
+
+use libfuzzer_sys::fuzz_target;
+use netenf_fuzz::{Check, find_check};
+
+static CHECK: LazyLock<Check> = LazyLock::new(|| {
+    let name = std::env::var("NETENF_FUZZ").unwrap_or_default();
+    find_check(&name).expect("NETENF_FUZZ names a parser in fuzz/seeds.txt")
+});
+
+fuzz_target!(|data: &[u8]| CHECK(data));
