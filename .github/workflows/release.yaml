@@ -21,7 +21,7 @@ jobs:
       version: ${{ steps.names.outputs.version }}
       packages: ${{ steps.names.outputs.packages }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - id: names
@@ -46,23 +46,23 @@ jobs:
       DIST_IMAGE: ${{ needs.names.outputs.packages }}/netenf-agent
       DIST_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/v${{ needs.names.outputs.version }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: "1.27"
           # Test peers need a later patch release than the runner may have.
           check-latest: true
           cache: false
       - run: make dist chart
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: plugin
           path: target/dist
           if-no-files-found: error
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: chart
           path: target/chart/*.tgz
@@ -78,12 +78,12 @@ jobs:
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - run: make image
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: image-${{ matrix.architecture }}
           path: target/image/netenf-agent.tar
@@ -102,7 +102,7 @@ jobs:
       PACKAGES: ${{ needs.names.outputs.packages }}
       VERSION: ${{ needs.names.outputs.version }}
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
       - name: Push the image
         run: |
           docker login "${PACKAGES%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
