@@ -7,7 +7,7 @@ mod ack;
 mod allow;
 mod apply;
 mod audit;
-mod check;
+pub(crate) mod check;
 mod complete;
 mod completion;
 mod confirm;

@@ -1,7 +1,9 @@
 //! `check`: evaluates one connection and shows which rules decide.
 
+use std::ffi::OsString;
 use std::path::PathBuf;
 
+use clap::Parser;
 use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Query, QueryAnswer, QueryContext, Transport, Verdict};
 use netenf_policy::{Explanation, Mismatch, NearestRule, Protocol};
@@ -9,7 +11,7 @@ use netenf_policy::{Explanation, Mismatch, NearestRule, Protocol};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, Items, colored, escaped, pluralize, print};
-use crate::wiring::policies::{PolicyInput, report_note};
+use crate::wiring::policies::{LoadedPolicies, PolicyInput, report_note};
 
 mod all;
 mod expect;
@@ -97,9 +99,66 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             .with_hint("add --expect FILE, or use -o json"));
     }
     let (Some(from), Some(to)) = (&args.from, &args.to) else { return all::run(global, args) };
+    let (policies, answers) = answer(global, args, from, to)?;
+    let has_port = split_optional_port(to)?.1.is_some();
+
+    let ignored = policies.ignored();
+    let items = answers.iter().map(|(query, answer)| AnswerJson::new(query, answer, &ignored));
+    let items: Vec<_> = items.collect();
+    print(&match args.output {
+        None => answers.iter().map(|(query, answer)| text(query, answer)).collect(),
+        Some(_) if has_port => output::json(&items[0])?,
+        Some(_) => output::json(&Items { items })?,
+    })?;
+
+    let has = |verdict| answers.iter().any(|(_, answer)| answer.verdict == verdict);
+    let exit = if has(Verdict::Denied) {
+        Exit::Negative
+    } else if has(Verdict::Unknown) {
+        Exit::Failed
+    } else {
+        Exit::Done
+    };
+    let exit = policies.fail_if_unreadable(exit);
+    // The process ends here, and freeing thousands of policies would take a tenth of its time.
+    std::mem::forget(policies);
+    Ok(exit)
+}
+
+/// The verdict of `check` with these arguments, which name one connection and files or a folder.
+/// Unlike [`run`](crate::run), it can be called several times in one process.
+pub fn verdict(arguments: impl IntoIterator<Item = OsString>) -> Result<Verdict, String> {
+    #[derive(Parser)]
+    #[command(no_binary_name = true)]
+    struct Line {
+        #[command(flatten)]
+        global: GlobalArgs,
+        #[command(flatten)]
+        check: Args,
+    }
+
+    let Line { global, check } =
+        Line::try_parse_from(arguments).map_err(|error| error.to_string())?;
+    let (from, to) =
+        check.from.as_ref().zip(check.to.as_ref()).ok_or("it needs --from and --to")?;
+    let (policies, answers) = answer(&global, &check, from, to).map_err(|error| error.text())?;
+    match (&answers[..], policies.fail_if_unreadable(Exit::Done)) {
+        ([(_, answer)], Exit::Done) => Ok(answer.verdict),
+        (_, Exit::Done) => Err(format!("{to} has several ports")),
+        _ => Err("some objects cannot be read".to_owned()),
+    }
+}
+
+/// Reads the policies, and answers for each port of the server.
+fn answer(
+    global: &GlobalArgs,
+    args: &Args,
+    from: &str,
+    to: &str,
+) -> Result<(LoadedPolicies, Vec<(Query, QueryAnswer)>), CommandError> {
     let (server, transport) = split_optional_port(to)?;
     let global = &args.input.with_store(global)?;
-    let ends = vec![from.clone(), server.to_owned()];
+    let ends = vec![from.to_owned(), server.to_owned()];
     let policies = PolicyInput { ends, ..args.input.clone() }.read(global)?;
     let context = policies.query_context(global);
     let targets = match transport {
@@ -117,28 +176,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         answer.notes.iter().for_each(|note| report_note(note));
         answers.push((query, answer));
     }
-
-    let ignored = policies.ignored();
-    let items = answers.iter().map(|(query, answer)| AnswerJson::new(query, answer, &ignored));
-    let items: Vec<_> = items.collect();
-    print(&match args.output {
-        None => answers.iter().map(|(query, answer)| text(query, answer)).collect(),
-        Some(_) if transport.is_some() => output::json(&items[0])?,
-        Some(_) => output::json(&Items { items })?,
-    })?;
-
-    let has = |verdict| answers.iter().any(|(_, answer)| answer.verdict == verdict);
-    let exit = if has(Verdict::Denied) {
-        Exit::Negative
-    } else if has(Verdict::Unknown) {
-        Exit::Failed
-    } else {
-        Exit::Done
-    };
-    let exit = policies.fail_if_unreadable(exit);
-    // The process ends here, and freeing thousands of policies would take a tenth of its time.
-    std::mem::forget(policies);
-    Ok(exit)
+    Ok((policies, answers))
 }
 
 /// Parses `ENDPOINT[:PORT[/PROTOCOL]]`.

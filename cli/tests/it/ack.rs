@@ -12,10 +12,12 @@ const LATER: &str = "--input-file later.jsonl --cluster-state state.yaml --dir p
 
 /// The demo with two violations: web connects to a cache, and a pod without an owner to api.
 fn with_two_violations() -> Environment {
-    let environment = with_violations();
-    environment.write("toolbox.jsonl", recording::from_pod_without_owner());
-    environment.run_ok("learn --input-file toolbox.jsonl --dir policies");
-    environment
+    Environment::shared((), || {
+        let environment = with_violations();
+        environment.write("toolbox.jsonl", recording::from_pod_without_owner());
+        environment.run_ok("learn --input-file toolbox.jsonl --dir policies");
+        environment
+    })
 }
 
 fn status(environment: &Environment, name: &str) -> Value {

@@ -16,6 +16,7 @@ const MAX_ROUNDS: usize = 3;
 const NETWORK: &str = "172.30.0.0/24";
 
 #[rstest]
+#[ignore = "slow; `make test-slow` runs it"]
 fn following_every_hint_leaves_only_failures_about_time(
     #[values("cilium", "calico", "calico-vxlan", "istio")] network: &str,
 ) {

@@ -93,9 +93,7 @@ fn allow(environment: &Environment, connection: &str, path: &str) -> Run {
 }
 
 fn is_allowed(environment: &Environment, connection: &str, path: &str) -> bool {
-    let run = environment.run(&format!("check {connection} -f {path} --cluster-state state.yaml"));
-    assert!(run.code < 2, "{run}");
-    run.code == 0
+    environment.is_allowed(&format!("{connection} -f {path} --cluster-state state.yaml"))
 }
 
 /// Allows a connection that the file denies, checks that this works and that a second time changes

@@ -33,12 +33,10 @@ fn derive(environment: &Environment, flags: &str) {
 /// `connection` is `CLIENT SERVER:PORT [FLAGS]`.
 #[track_caller]
 fn works(environment: &Environment, connection: &str) -> bool {
-    let run = environment.run(&format!(
-        "check -n default -f app.yaml -f derived.yaml --from {}",
+    environment.is_allowed(&format!(
+        "-n default -f app.yaml -f derived.yaml --from {}",
         connection.replacen(' ', " --to ", 1)
-    ));
-    assert!(run.code <= 1, "{run}");
-    run.code == 0
+    ))
 }
 
 #[rstest]

@@ -17,14 +17,16 @@ fn commands(environment: &Environment) -> Vec<String> {
 
 /// `web` calls a node port. The node of `api` sees the node that forwards the connection.
 fn with_node_port() -> Environment {
-    let called = flow("10.244.1.10 10.244.2.15 8080 10.0.0.4:30080");
-    let mut forwarded = flow("10.0.0.4 10.244.2.15 8080");
-    forwarded["observation"]["node"] = json!("n2");
-    forwarded["observation"]["connectionKey"] = json!(2);
-    let environment = with_recording(&called);
-    environment.write("node.jsonl", format!("{called}\n{forwarded}\n"));
-    environment.run_ok(LEARN);
-    environment
+    Environment::shared((), || {
+        let called = flow("10.244.1.10 10.244.2.15 8080 10.0.0.4:30080");
+        let mut forwarded = flow("10.0.0.4 10.244.2.15 8080");
+        forwarded["observation"]["node"] = json!("n2");
+        forwarded["observation"]["connectionKey"] = json!(2);
+        let environment = with_recording(&called);
+        environment.write("node.jsonl", format!("{called}\n{forwarded}\n"));
+        environment.run_ok(LEARN);
+        environment
+    })
 }
 
 #[test]

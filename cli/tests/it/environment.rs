@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::fs;
 use std::io::Write as _;
+use std::panic::Location;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::LazyLock;
+use std::sync::{Arc, Mutex, OnceLock};
 
+use netenf_analysis::query::Verdict;
 use tempfile::TempDir;
 
 /// The current time in all tests: half an hour after the last flow of the demo.
@@ -69,16 +71,26 @@ impl Environment {
 
     /// Creates the same folder, and learns the demo's proposals into `policies`.
     pub(crate) fn with_proposals() -> Self {
-        static FILES: LazyLock<Files> = LazyLock::new(|| {
-            let environment = Environment::new();
+        Self::shared((), || {
+            let environment = Self::new();
             environment
                 .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
-            environment.files(".")
-        });
-        Self::from_files(&FILES)
+            environment
+        })
     }
 
-    /// Creates a folder with these files. A copy is quicker than the commands that wrote them.
+    /// Creates a copy of the folder that `prepare` makes, which runs once for each caller and `variant`.
+    /// A copy is quicker than the commands that wrote the files.
+    #[track_caller]
+    pub(crate) fn shared(variant: impl fmt::Debug, prepare: impl FnOnce() -> Self) -> Self {
+        static FOLDERS: Mutex<BTreeMap<String, Arc<OnceLock<Files>>>> = Mutex::new(BTreeMap::new());
+
+        let key = format!("{} {variant:?}", Location::caller());
+        let files = Arc::clone(FOLDERS.lock().unwrap().entry(key).or_default());
+        Self::from_files(files.get_or_init(|| prepare().files(".")))
+    }
+
+    /// Creates a folder with these files.
     pub(crate) fn from_files(files: &Files) -> Self {
         let environment = Self { temp: tempfile::tempdir().unwrap() };
         for (name, content) in files {
@@ -152,6 +164,18 @@ impl Environment {
         let run = self.run(line);
         assert_eq!(run.code, 0, "{line}\n{run}");
         run.stdout
+    }
+
+    /// Whether `check` with these arguments would say that the connection is allowed. It starts no process.
+    #[track_caller]
+    pub(crate) fn is_allowed(&self, line: &str) -> bool {
+        let resolve = |word: &str| {
+            let path = self.path(word);
+            if path.exists() { path.into_os_string() } else { word.into() }
+        };
+        let verdict = kubectl_netenf::verdict(line.split_whitespace().map(resolve)).expect(line);
+        assert_ne!(verdict, Verdict::Unknown, "{line}");
+        verdict == Verdict::Allowed
     }
 
     /// Runs a command line with `input` on standard input.

@@ -1,11 +1,13 @@
 use crate::environment::Environment;
 
 fn with_protecting_policy() -> Environment {
-    let environment = Environment::with_proposals();
-    environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
-    environment.run_ok("promote deployment/api -n shop --dir policies");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_proposals();
+        environment
+            .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        environment.run_ok("promote deployment/api -n shop --dir policies");
+        environment
+    })
 }
 
 /// The files of the folder `deploy`.

@@ -41,9 +41,11 @@ spec:
 ";
 
 fn with_extended_rules() -> Environment {
-    let environment = learned("cilium", &cilium_recording::flows(), "--external names");
-    follow_hints(&environment);
-    environment
+    Environment::shared((), || {
+        let environment = learned("cilium", &cilium_recording::flows(), "--external names");
+        follow_hints(&environment);
+        environment
+    })
 }
 
 /// Exports twice, checks that the second time changes nothing, and returns the file.

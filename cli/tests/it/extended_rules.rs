@@ -12,11 +12,13 @@ const EGRESS: &str = "deployment-web-egress";
 
 /// A folder that has learned `flows` in a cluster with this network plugin.
 pub(crate) fn learned(plugin: &str, flows: &str, flags: &str) -> Environment {
-    let environment = Environment::new();
-    environment.write("flows.jsonl", flows);
-    environment.write("state.yaml", cilium_recording::state(plugin));
-    environment.run_ok(&format!("{LEARN} {flags}"));
-    environment
+    Environment::shared((plugin, flows, flags), || {
+        let environment = Environment::new();
+        environment.write("flows.jsonl", flows);
+        environment.write("state.yaml", cilium_recording::state(plugin));
+        environment.run_ok(&format!("{LEARN} {flags}"));
+        environment
+    })
 }
 
 /// Allows every uncovered item with the command that `diff` offers for it.

@@ -208,6 +208,7 @@ fn learning_from_json_output_gives_the_same_result() {
 
 /// The recordings come from all three sources, and contain losses and states of nodes.
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn learning_from_json_output_works_for_every_source() {
     let environment = Environment::new();
     let mut sources = std::collections::BTreeSet::new();
@@ -280,6 +281,7 @@ fn ports(text: &str, column: impl Fn(&str) -> Option<&str>) -> std::collections:
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn groups_contain_every_listed_flow() {
     let environment = Environment::new();
     let cases = repository().join("crates/analysis/tests/cases");

@@ -1,11 +1,9 @@
 //! `--form compact` of `export` and `derive`. `chart` has `--form helm`.
 
-use std::sync::LazyLock;
-
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::environment::{Environment, Files, repository};
+use crate::environment::{Environment, repository};
 
 mod chart;
 
@@ -17,16 +15,15 @@ const REASON: &str = "ticket #7\n- {} {{ fail \"ran\" }} {{{ `x`\u{2028}---";
 
 /// The demo after the steps of the tutorial that come before its export.
 fn protected() -> Environment {
-    static FILES: LazyLock<Files> = LazyLock::new(|| {
+    Environment::shared((), || {
         let environment = Environment::of_demo();
         let page = std::fs::read_to_string(repository().join("docs/tutorial.md")).unwrap();
         let commands = page.lines().filter_map(|line| line.strip_prefix("$ kubectl netenf "));
         for command in commands.take_while(|command| !command.starts_with("export")) {
             environment.run(&format!("{command} --dir policies"));
         }
-        environment.files(".")
-    });
-    Environment::from_files(&FILES)
+        environment
+    })
 }
 
 fn documents(text: &str) -> Vec<Value> {

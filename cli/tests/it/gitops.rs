@@ -13,15 +13,19 @@ const STAGING: &str = "--dir policies --cluster-state staging.yaml";
 const PROTECT: &str = "promote --protect --min-window 0s --quiet-period 0s";
 
 fn learned() -> Environment {
-    let environment = Environment::with_testdata("gitops");
-    learn(&environment, "staging.jsonl");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_testdata("gitops");
+        learn(&environment, "staging.jsonl");
+        environment
+    })
 }
 
 fn protected() -> Environment {
-    let environment = learned();
-    environment.run_ok(&format!("{PROTECT} --all -A {STAGING}"));
-    environment
+    Environment::shared((), || {
+        let environment = learned();
+        environment.run_ok(&format!("{PROTECT} --all -A {STAGING}"));
+        environment
+    })
 }
 
 fn learn(environment: &Environment, input: &str) {

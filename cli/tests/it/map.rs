@@ -41,10 +41,13 @@ fn thirty_workloads() -> String {
 
 /// The demo, in which `web` is monitored and has a violation.
 fn with_violation() -> Environment {
-    let environment = Environment::with_proposals();
-    environment.run_ok("promote deployment/web -n shop --direction egress --dir policies");
-    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_proposals();
+        environment.run_ok("promote deployment/web -n shop --direction egress --dir policies");
+        environment
+            .run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+        environment
+    })
 }
 
 /// A workload, a policy, a label, a domain name and an unreadable object with the hostile name.

@@ -2,13 +2,12 @@
 
 use std::fmt::Write as _;
 use std::path::Path;
-use std::sync::LazyLock;
 
 use netenf_testkit::tmux::Tmux;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::environment::{Environment, Files, NOW, Run};
+use crate::environment::{Environment, NOW, Run};
 
 mod ambient;
 mod answers;
@@ -38,14 +37,22 @@ const PROTECT: &str = "promote namespace/shop --protect --dir policies";
 
 /// The demo's shop in monitor mode.
 fn monitored() -> Environment {
-    static FILES: LazyLock<Files> = LazyLock::new(|| {
+    Environment::shared((), || {
         let environment = Environment::of_demo();
         environment
             .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
         environment.run_ok(MONITOR);
-        environment.files(".")
-    });
-    Environment::from_files(&FILES)
+        environment
+    })
+}
+
+/// The demo's shop in protect mode, with each undecided connection kept blocked.
+fn protected() -> Environment {
+    Environment::shared((), || {
+        let environment = monitored();
+        protect(&environment, "");
+        environment
+    })
 }
 
 /// Keeps each undecided connection blocked, and protects the shop.
@@ -90,17 +97,17 @@ fn learn_from(environment: &Environment, objects: &[Value], flows: &[Value]) {
 /// Whether the policies in force allow the connection.
 fn works(environment: &Environment, from: &str, to: &str) -> bool {
     let flags = "-n shop --cluster-state state.yaml --dir policies";
-    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
-    assert!(run.code <= 1, "{run}");
-    run.code == 0
+    environment.is_allowed(&format!("--from {from} --to {to} {flags}"))
 }
 
 /// The shop of a real network's recording in monitor mode.
 fn monitored_network(network: &str) -> Environment {
-    let environment = Environment::with_testdata(&format!("real/{network}"));
-    environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
-    environment.run_ok(MONITOR);
-    environment
+    Environment::shared(network, || {
+        let environment = Environment::with_testdata(&format!("real/{network}"));
+        environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
+        environment.run_ok(MONITOR);
+        environment
+    })
 }
 
 /// The rows that the preflight of `command` lists.
@@ -127,9 +134,7 @@ fn run_printed(environment: &Environment, command: &Value) {
 /// Whether the policies would allow the connection in protect mode.
 fn is_allowed(environment: &Environment, from: &str, to: &str) -> bool {
     let flags = "-n shop --assume-protect --cluster-state state.yaml --dir policies";
-    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
-    assert!(run.code <= 1, "{run}");
-    run.code == 0
+    environment.is_allowed(&format!("--from {from} --to {to} {flags}"))
 }
 
 /// Learns that `web` has called these ports of `db`, in the form of the demo's later flows.
@@ -191,8 +196,7 @@ fn violations_lists_more_than_a_status_holds() {
 
 #[test]
 fn a_blocked_scan_hides_no_other_drop() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     let dropped = |(client, number, port): (&str, u8, u16)| {
         let end = |kind, name| {
             json!({"namespace": "shop", "pod_name": format!("{name}-0"),
@@ -299,6 +303,7 @@ fn later_attempts_of_a_connection_that_is_blocked_on_purpose_are_acknowledged() 
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn a_scan_is_one_row() {
     let environment = monitored();
     learn_calls_of_db(&environment, 1000..2000);
@@ -397,8 +402,7 @@ fn a_row_says_how_wide_its_rule_is(#[case] network: &str, #[case] row: &str, #[c
 
 #[test]
 fn a_suspended_namespace_is_not_reported_as_protected() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     environment.run_ok("demote namespace/shop --suspend --dir policies");
     let run = environment.run(PROTECT);
     let resume = "promote namespace/shop --resume --dir policies";
@@ -409,8 +413,7 @@ fn a_suspended_namespace_is_not_reported_as_protected() {
 
 #[test]
 fn resuming_counts_each_undecided_connection_once() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     environment.run_ok("demote namespace/shop --suspend --dir policies");
     learn_calls_of_db(&environment, 7000..7002);
     let run = environment.run("promote namespace/shop --resume --dir policies");
@@ -436,6 +439,7 @@ fn one_command_restarts_all_pods_whose_connections_are_older_than_the_flows() {
 }
 
 #[rstest]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_printed_commands_decide_every_connection_of_a_real_network(
     #[values("cilium", "calico", "calico-vxlan", "istio")] network: &str,
     #[values("allow", "ack")] decision: &str,

@@ -8,15 +8,21 @@ const DENY: &str = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, meta
 
 /// The demo with its proposals in `policies`, and inputs that are valid but have nothing to compare.
 fn with_wrong_inputs() -> Environment {
-    let environment = Environment::of_whole_demo();
-    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
-    environment.write("empty/.keep", "");
-    environment.write("settings.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x}}");
-    environment.write("deny.yaml", DENY);
-    environment.write("typo.yaml", "deny: [{from: namespace/shpo, to: shop/deploy/api}]");
-    environment.write("right.yaml", "allow: [{from: namespace/shop, to: 'shop/deploy/api:8080'}]");
-    environment.run_ok("export --dir policies --form wnp --assume-protect --output-dir unlearned");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::of_whole_demo();
+        environment
+            .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+        environment.write("empty/.keep", "");
+        environment
+            .write("settings.yaml", "{apiVersion: v1, kind: ConfigMap, metadata: {name: x}}");
+        environment.write("deny.yaml", DENY);
+        environment.write("typo.yaml", "deny: [{from: namespace/shpo, to: shop/deploy/api}]");
+        environment
+            .write("right.yaml", "allow: [{from: namespace/shop, to: 'shop/deploy/api:8080'}]");
+        environment
+            .run_ok("export --dir policies --form wnp --assume-protect --output-dir unlearned");
+        environment
+    })
 }
 
 /// Each command passes, and fails once the words `right` are replaced by `wrong`.

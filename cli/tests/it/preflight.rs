@@ -8,12 +8,14 @@ const PROTECT: &str =
 
 /// A folder in which all that was learned from a recording monitors.
 fn monitoring(recording: &str, state: &str) -> Environment {
-    let environment = Environment::with_testdata("learn");
-    environment.run_ok(&format!(
-        "learn --input-file {recording}.jsonl --cluster-state {state}.yaml --dir policies"
-    ));
-    environment.run_ok("promote --all --dir policies");
-    environment
+    Environment::shared((recording, state), || {
+        let environment = Environment::with_testdata("learn");
+        environment.run_ok(&format!(
+            "learn --input-file {recording}.jsonl --cluster-state {state}.yaml --dir policies"
+        ));
+        environment.run_ok("promote --all --dir policies");
+        environment
+    })
 }
 
 fn preflight(environment: &Environment, flags: &str) -> Run {

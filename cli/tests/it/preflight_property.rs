@@ -233,6 +233,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 48, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn what_check_denies_the_preflight_names(calls in calls(), changes in changes()) {
         compare(&calls, &changes)?;
     }

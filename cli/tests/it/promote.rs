@@ -488,8 +488,9 @@ const CACHE: Pod = ("cache-0", "10.244.2.21", "cache");
 /// The pods of two workloads with the same labels, web and worker, and their policies in monitor
 /// mode. Each workload connects to another server.
 fn with_shared_labels() -> Environment {
-    let environment = Environment::new();
-    let objects = [WEB, WORKER, DB, CACHE].map(|(pod, address, app)| {
+    Environment::shared((), || {
+        let environment = Environment::new();
+        let objects = [WEB, WORKER, DB, CACHE].map(|(pod, address, app)| {
         let name = pod.trim_end_matches("-0");
         format!(
             "{{apiVersion: apps/v1, kind: StatefulSet, metadata: {{name: {name}, namespace: shop}}, spec: {{selector: {{matchLabels: {{app: {app}}}}}, \
@@ -498,12 +499,14 @@ fn with_shared_labels() -> Environment {
              [{{apiVersion: apps/v1, kind: StatefulSet, name: {name}, uid: u, controller: true}}]}}, spec: {{containers: []}}, status: {{podIPs: [{{ip: {address}}}]}}}}\n"
         )
     });
-    environment.write("shared.yaml", objects.join("---\n"));
-    environment.write("shared.jsonl", connection(WEB, DB, 5432) + &connection(WORKER, CACHE, 6379));
-    environment
-        .run_ok("learn --input-file shared.jsonl --cluster-state shared.yaml --dir policies");
-    environment.run_ok("promote --all --dir policies");
-    environment
+        environment.write("shared.yaml", objects.join("---\n"));
+        environment
+            .write("shared.jsonl", connection(WEB, DB, 5432) + &connection(WORKER, CACHE, 6379));
+        environment
+            .run_ok("learn --input-file shared.jsonl --cluster-state shared.yaml --dir policies");
+        environment.run_ok("promote --all --dir policies");
+        environment
+    })
 }
 
 /// The pods of `web` and `db` got new labels after learning.

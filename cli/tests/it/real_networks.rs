@@ -10,10 +10,12 @@ const FORCE: &str = "--deny-all --deny-uncovered all --accept declared,traffic";
 const VIOLATIONS: &str = "violations -A --input-file denied.gz --cluster-state state.gz";
 
 fn learn(network: &str) -> Environment {
-    let environment = Environment::with_testdata(&format!("real/{network}"));
-    let learn = "learn --input-file flows.gz --cluster-state state.gz";
-    assert_output(&environment, learn, &["exit 0", " 0 errors"]);
-    environment
+    Environment::shared(network, || {
+        let environment = Environment::with_testdata(&format!("real/{network}"));
+        let learn = "learn --input-file flows.gz --cluster-state state.gz";
+        assert_output(&environment, learn, &["exit 0", " 0 errors"]);
+        environment
+    })
 }
 
 /// The IDs and flags of the `allow` commands that a text advises.
@@ -141,6 +143,7 @@ fn a_hidden_address_is_not_verified(#[case] address: &str, #[case] expected: &[&
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn after_all_advice_only_the_unseen_pool_fails() {
     let environment = learn("cilium");
     let diff = environment.run("diff -A --dir policies").stdout;

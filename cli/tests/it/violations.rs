@@ -10,16 +10,20 @@ const LATER: &str = "--input-file later.jsonl --cluster-state state.yaml --dir p
 
 /// The demo with all proposals promoted to monitor.
 pub(crate) fn with_monitoring_policies() -> Environment {
-    let environment = Environment::with_proposals();
-    environment.run_ok("promote --all --dir policies");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_proposals();
+        environment.run_ok("promote --all --dir policies");
+        environment
+    })
 }
 
 /// The same, after learning from later flows that the policies do not allow.
 pub(crate) fn with_violations() -> Environment {
-    let environment = with_monitoring_policies();
-    environment.run_ok(&format!("learn {LATER}"));
-    environment
+    Environment::shared((), || {
+        let environment = with_monitoring_policies();
+        environment.run_ok(&format!("learn {LATER}"));
+        environment
+    })
 }
 
 #[test]

@@ -11,13 +11,15 @@ const PROTECT: &str =
 
 /// The recording has one client of `api`. Only the objects show that it is a webhook too.
 fn with_webhook() -> Environment {
-    let environment = Environment::with_testdata("agreement/control-allowed");
-    let webhook = "- {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: check}, \
+    Environment::shared((), || {
+        let environment = Environment::with_testdata("agreement/control-allowed");
+        let webhook = "- {apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingWebhookConfiguration, metadata: {name: check}, \
                    webhooks: [{clientConfig: {service: {namespace: shop, name: api, port: 80}}}]}";
-    environment.write("objects.yaml", environment.read("objects.yaml") + webhook);
-    environment
-        .run_ok("learn --input-file flows.jsonl --cluster-state objects.yaml --dir policies");
-    environment
+        environment.write("objects.yaml", environment.read("objects.yaml") + webhook);
+        environment
+            .run_ok("learn --input-file flows.jsonl --cluster-state objects.yaml --dir policies");
+        environment
+    })
 }
 
 #[rstest]

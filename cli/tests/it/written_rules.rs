@@ -48,6 +48,7 @@ proptest! {
     #![proptest_config(Config { cases: 48, rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() })]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn derived_policies_allow_the_call(cluster in clusters(), form in select(&["native", "protect"][..])) {
         let environment = cluster.write();
         let command = format!("derive -f objects.json --namespaces shop --form {form} --enforcer {}", cluster.enforcer);
@@ -56,6 +57,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn a_hint_ends_the_failure_that_printed_it(cluster in clusters(), is_egress: bool) {
         let environment = cluster.write();
         write_closed_proposal(&environment, is_egress);
@@ -67,6 +69,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn an_allowed_violation_passes(cluster in clusters(), is_egress: bool) {
         let environment = cluster.write();
         write_closed_proposal(&environment, is_egress);

@@ -43,6 +43,7 @@ const DNS: &str =
     "{to: [{namespaceSelector: {}}], ports: [{port: 53, protocol: UDP}, {port: 53}]}, ";
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_commands_agree() {
     let enforcers = select(&["calico", "cilium", "aws-vpc-cni", "other"][..]);
     let strategy = (

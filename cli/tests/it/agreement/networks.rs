@@ -245,6 +245,7 @@ pub(super) fn on_cilium(tag: &str, setting: &str) -> Case {
 #[case::another_network("calico-node", "10.20.0.0/16", "fails")]
 #[case::one_host("calico-node", "10.244.1.10/32", "fails")]
 #[case::blocks_match_no_pods("cilium", "10.244.0.0/16", "fails")]
+#[ignore = "slow; `make test-slow` runs it"]
 fn a_block_may_contain_a_pod_without_an_address(
     #[case] plugin: &str,
     #[case] block: &str,

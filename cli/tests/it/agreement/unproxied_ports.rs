@@ -52,6 +52,7 @@ fn allow_only(case: &Case, account: &str) {
 #[case("web", "excludeOutboundIPRanges", "0.0.0.0/0", "web", ["fails", "fails"])]
 #[case("web", "excludeOutboundIPRanges", "169.254.169.254/32", "web", ["works", "works"])]
 #[case("web", "excludeOutboundIPRanges", "1.1.1.1/32, 10.96.0.0/12", "web", ["fails", "works"])]
+#[ignore = "slow; `make test-slow` runs it"]
 fn istio_decides_only_about_what_its_sidecars_see(
     #[case] workload: &str,
     #[case] key: &str,
@@ -76,6 +77,7 @@ fn istio_decides_only_about_what_its_sidecars_see(
 #[case(&[("includeOutboundIPRanges", ""), ("includeOutboundPorts", "80")], ["works", "fails"])]
 #[case(&[("excludeOutboundIPRanges", "10.0.0.0/8"), ("includeOutboundPorts", "80")], ["fails", "fails"])]
 #[case(&[("includeOutboundIPRanges", ""), ("config", "proxyMetadata: {OUTPUT_CERTS: /certs}")], ["works", "works"])]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_called_address_decides_whether_a_client_has_an_identity(
     #[case] annotations: &[(&str, &str)],
     #[case] to_service_and_pod: [&str; 2],
@@ -217,6 +219,7 @@ fn a_rule_needs_the_tunnel_unless_all_its_ports_skip_it(#[case] ports: &str, #[c
 #[case("web", "config.linkerd.io/skip-outbound-ports", "25,5432", 5432)]
 #[case("web", "config.linkerd.io/skip-inbound-ports", "5432", 4143)]
 #[case("api", "traffic.sidecar.istio.io/excludeInboundPorts", "5432", 4143)]
+#[ignore = "slow; `make test-slow` runs it"]
 fn a_port_that_skips_linkerd_has_no_tunnel(
     #[case] workload: &str,
     #[case] key: &str,

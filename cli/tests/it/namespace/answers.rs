@@ -18,20 +18,24 @@ const DIRECTORY: &str = "ce0500cbc";
 const DECLARED_NAME: &str = "cae9a2088";
 
 fn monitored_clinic() -> Environment {
-    let environment = Environment::with_testdata("real/calico-clinic");
-    environment.run_ok(&format!("learn --input-file flows.gz {CLINIC}"));
-    environment.run_ok(&format!("promote namespace/clinic {CLINIC}"));
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_testdata("real/calico-clinic");
+        environment.run_ok(&format!("learn --input-file flows.gz {CLINIC}"));
+        environment.run_ok(&format!("promote namespace/clinic {CLINIC}"));
+        environment
+    })
 }
 
 /// The clinic in protect mode, with the declared name allowed by `scope`.
 fn protected_clinic(scope: &str) -> Environment {
-    let environment = monitored_clinic();
-    environment.run_ok(&format!("allow {DIRECTORY} --cidr 192.168.50.10/32 {CLINIC}"));
-    environment.run_ok(&format!("allow {DECLARED_NAME} c3dae2273 {scope} {CLINIC}"));
-    environment.run_ok(&format!("allow c62938d3b c6d1fd295 c75b0a745 {CLINIC}"));
-    environment.run_ok(PROTECT_CLINIC);
-    environment
+    Environment::shared(scope, || {
+        let environment = monitored_clinic();
+        environment.run_ok(&format!("allow {DIRECTORY} --cidr 192.168.50.10/32 {CLINIC}"));
+        environment.run_ok(&format!("allow {DECLARED_NAME} c3dae2273 {scope} {CLINIC}"));
+        environment.run_ok(&format!("allow c62938d3b c6d1fd295 c75b0a745 {CLINIC}"));
+        environment.run_ok(PROTECT_CLINIC);
+        environment
+    })
 }
 
 fn lists_directory(environment: &Environment, flags: &str) -> bool {

@@ -23,11 +23,13 @@ fn with_partner() -> Environment {
 
 /// That shop behind an ingress boundary.
 fn protected() -> Environment {
-    let environment = with_partner();
-    environment.run_ok(LEARN);
-    environment.run_ok(BOUNDARY);
-    protect(&environment, PROTECT, "allow");
-    environment
+    Environment::shared((), || {
+        let environment = with_partner();
+        environment.run_ok(LEARN);
+        environment.run_ok(BOUNDARY);
+        protect(&environment, PROTECT, "allow");
+        environment
+    })
 }
 
 /// Gives each question this answer, and protects the namespace.

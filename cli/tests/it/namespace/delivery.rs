@@ -6,18 +6,14 @@ use netenf_testkit::binary::peer_program;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use super::{Environment, MONITOR, PROTECT, monitored, protect, run_printed, undecided, workload};
+use super::{
+    Environment, MONITOR, PROTECT, monitored, protected, run_printed, undecided, workload,
+};
 
 const ARGO: &str = "argocd.argoproj.io/hook";
 const WAVE: &str = "argocd.argoproj.io/sync-wave";
 const HELM: &str = "helm.sh/hook";
 const WEIGHT: &str = "helm.sh/hook-weight";
-
-fn protected() -> Environment {
-    let environment = monitored();
-    protect(&environment, "");
-    environment
-}
 
 fn client(name: &str, annotations: &Value) -> Value {
     let mut job = workload("Job", name, &json!({"app": name}), &["db:5432"]);

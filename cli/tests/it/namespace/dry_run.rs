@@ -11,14 +11,18 @@ const PASSWORD: &str = "hunter2";
 
 /// The protected shop, with the samples and their chart.
 fn protected() -> Environment {
-    let environment = Environment::of_demo();
-    for (name, content) in environment.files(netenf_testkit::testdata("helm").to_str().unwrap()) {
-        environment.write(&name, content);
-    }
-    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
-    environment.run_ok(MONITOR);
-    protect(&environment, "");
-    environment
+    Environment::shared((), || {
+        let environment = Environment::of_demo();
+        for (name, content) in environment.files(netenf_testkit::testdata("helm").to_str().unwrap())
+        {
+            environment.write(&name, content);
+        }
+        environment
+            .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+        environment.run_ok(MONITOR);
+        protect(&environment, "");
+        environment
+    })
 }
 
 #[track_caller]

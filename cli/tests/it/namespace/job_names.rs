@@ -5,15 +5,9 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::{
-    Environment, PROTECT, add_objects, monitored, monitored_network, protect, run_printed,
+    Environment, PROTECT, add_objects, monitored_network, protect, protected, run_printed,
     undecided, workload, works,
 };
-
-fn protected() -> Environment {
-    let environment = monitored();
-    protect(&environment, "");
-    environment
-}
 
 fn job(name: &str, app: &str) -> Value {
     workload("Job", name, &json!({"app": app}), &["db:5432"])

@@ -6,7 +6,8 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::{
-    Environment, PROTECT, add_objects, monitored, protect, run_printed, undecided, workload, works,
+    Environment, PROTECT, add_objects, monitored, protect, protected, run_printed, undecided,
+    workload, works,
 };
 
 /// Learns that a run of a Job has called the database and an outside server.
@@ -36,6 +37,7 @@ fn questions(environment: &Environment) -> Vec<Value> {
 }
 
 #[rstest]
+#[ignore = "slow; `make test-slow` runs it"]
 fn all_runs_have_the_same_questions_and_policies(
     #[values(None, Some("Running"), Some("Succeeded"), Some("Failed"))] phase: Option<&str>,
     #[values("allow", "ack")] answer: &str,
@@ -99,8 +101,7 @@ fn the_advised_label_ends_that_question() {
 
 #[test]
 fn a_hook_with_generic_labels_opens_no_later_workload_and_may_get_its_own_label() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     let mut labels =
         json!({"app.kubernetes.io/instance": "shop", "app.kubernetes.io/managed-by": "Helm"});
     let allow = "allow --from job/seed --to sts/db:5432 -n shop --dir policies";

@@ -71,28 +71,31 @@ enum Seen {
 
 /// The shop in monitor mode, with the pods of `ann` and `bob`. Both have called an outside server.
 fn with_users(key: &str, seen: Seen) -> Environment {
-    let environment = Environment::of_demo();
-    let users = ["ann", "bob"].map(|user| notebook(key, user));
-    if seen != Seen::BeforeTheyEnded {
-        add_objects(&environment, &users);
-    }
-    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
-    if matches!(seen, Seen::WhileMonitoring | Seen::WhileProtected) {
-        environment.run_ok(MONITOR);
-    }
-    if seen == Seen::WhileProtected {
-        protect(&environment, "");
-    }
+    Environment::shared((key, seen), || {
+        let environment = Environment::of_demo();
+        let users = ["ann", "bob"].map(|user| notebook(key, user));
+        if seen != Seen::BeforeTheyEnded {
+            add_objects(&environment, &users);
+        }
+        environment
+            .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+        if matches!(seen, Seen::WhileMonitoring | Seen::WhileProtected) {
+            environment.run_ok(MONITOR);
+        }
+        if seen == Seen::WhileProtected {
+            protect(&environment, "");
+        }
 
-    let world = json!({"identity": 2, "labels": ["reserved:world"]});
-    let mut calls = Vec::new();
-    for user in users.iter().map(reported) {
-        calls.push((db(), user.clone(), "10.244.9.9", 8888));
-        calls.push((user, world.clone(), "203.0.113.9", 8443));
-    }
-    learn(&environment, &calls);
-    environment.run_ok(MONITOR);
-    environment
+        let world = json!({"identity": 2, "labels": ["reserved:world"]});
+        let mut calls = Vec::new();
+        for user in users.iter().map(reported) {
+            calls.push((db(), user.clone(), "10.244.9.9", 8888));
+            calls.push((user, world.clone(), "203.0.113.9", 8443));
+        }
+        learn(&environment, &calls);
+        environment.run_ok(MONITOR);
+        environment
+    })
 }
 
 /// The questions about these ports.
@@ -124,6 +127,7 @@ fn count_policies(environment: &Environment, prefix: &str) -> usize {
 #[case("seat", Seen::WhileMonitoring)]
 #[case("user", Seen::WhileProtected)]
 #[case("session", Seen::BeforeTheyEnded)]
+#[ignore = "slow; `make test-slow` runs it"]
 fn one_answer_holds_for_the_pod_of_the_next_user(
     #[case] key: &str,
     #[case] seen: Seen,

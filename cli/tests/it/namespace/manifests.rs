@@ -13,15 +13,17 @@ const ANY_TIME: &str = "--min-window 0s --quiet-period 0s --accept restart,unver
 const INTO: &str = "-n shop --into git --cluster-state state.yaml";
 
 fn learned(network: &str) -> Environment {
-    let (environment, input) = match network {
-        "demo" => (Environment::of_demo(), "flows.jsonl --cluster-state state.yaml"),
-        _ => (
-            Environment::with_testdata(&format!("real/{network}")),
-            "flows.gz --cluster-state state.gz",
-        ),
-    };
-    environment.run_ok(&format!("learn --dir policies --input-file {input}"));
-    environment
+    Environment::shared(network, || {
+        let (environment, input) = match network {
+            "demo" => (Environment::of_demo(), "flows.jsonl --cluster-state state.yaml"),
+            _ => (
+                Environment::with_testdata(&format!("real/{network}")),
+                "flows.gz --cluster-state state.gz",
+            ),
+        };
+        environment.run_ok(&format!("learn --dir policies --input-file {input}"));
+        environment
+    })
 }
 
 /// Gives each question the printed `answer`, and protects the shop. Returns the IDs of the questions.
@@ -48,6 +50,7 @@ fn policies(environment: &Environment, folder: &str) -> BTreeMap<String, Value> 
 #[case("demo", "allow")]
 #[case("demo", "ack")]
 #[case("calico", "allow")]
+#[ignore = "slow; `make test-slow` runs it"]
 fn files_get_the_same_questions_and_policies(#[case] network: &str, #[case] answer: &str) {
     let [direct, by_git] = [network; 2].map(learned);
     let store = by_git.files("policies");

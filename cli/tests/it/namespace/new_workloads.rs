@@ -7,10 +7,12 @@ use super::{Environment, MONITOR, add_objects, is_allowed, monitored, protect, w
 
 /// The protected shop, and then two more Deployments.
 fn protected(flags: &str) -> Environment {
-    let environment = monitored();
-    protect(&environment, flags);
-    add_objects(&environment, &["mailer", "other"].map(deployment));
-    environment
+    Environment::shared(flags, || {
+        let environment = monitored();
+        protect(&environment, flags);
+        add_objects(&environment, &["mailer", "other"].map(deployment));
+        environment
+    })
 }
 
 fn deployment(name: &str) -> Value {

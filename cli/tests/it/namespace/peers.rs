@@ -36,15 +36,17 @@ fn set_namespaces(environment: &Environment, namespaces: &[(&str, &str, &[&str])
 
 /// The demo's shop beside `partner/billing`, protected in both directions.
 fn protected(scope: &str) -> Environment {
-    let environment = Environment::of_demo();
-    set_namespaces(&environment, &[("partner", "preview", &["billing"])]);
-    environment.run_ok(LEARN);
-    environment.run_ok(&format!("{MONITOR} {scope}"));
-    for row in undecided(&environment, PROTECT) {
-        run_printed(&environment, &row["ack"]);
-    }
-    environment.run_ok(&format!("{PROTECT} --accept window,new-rules,restart"));
-    environment
+    Environment::shared(scope, || {
+        let environment = Environment::of_demo();
+        set_namespaces(&environment, &[("partner", "preview", &["billing"])]);
+        environment.run_ok(LEARN);
+        environment.run_ok(&format!("{MONITOR} {scope}"));
+        for row in undecided(&environment, PROTECT) {
+            run_printed(&environment, &row["ack"]);
+        }
+        environment.run_ok(&format!("{PROTECT} --accept window,new-rules,restart"));
+        environment
+    })
 }
 
 /// Adds a workload to `partner`, a namespace with the same label, and one with another.

@@ -9,28 +9,30 @@ use super::{
 
 /// The monitored shop with a Prometheus, an Alertmanager, and a client with a default for its server.
 fn with_idle_workloads() -> Environment {
-    let (environment, labels) = (monitored(), json!({"app": "alertmanager"}));
-    let mut alerts = workload("StatefulSet", "alertmanager", &labels, &[]);
-    alerts["spec"]["replicas"] = 2.into();
-    alerts["spec"]["template"]["spec"]["containers"][0]["ports"] =
-        json!([{"containerPort": 9093}, {"containerPort": 9094, "name": "cluster"}]);
-    let mut client = workload("Deployment", "sync", &json!({"app": "sync"}), &[]);
-    let key = json!({"name": "settings", "key": "db.server", "optional": true});
-    client["spec"]["template"]["spec"]["containers"][0]["env"] =
-        json!([{"name": "DB", "valueFrom": {"configMapKeyRef": key}}]);
-    let scraper = workload("Deployment", "prometheus", &json!({"app": "prometheus"}), &[]);
-    add_objects(
-        &environment,
-        &[
-            alerts,
-            client,
-            scraper,
-            service("alertmanager", &labels, 9093, 9093),
-            service("admin", &json!({"app": "api"}), 80, 8081),
-        ],
-    );
-    environment.run_ok(MONITOR);
-    environment
+    Environment::shared((), || {
+        let (environment, labels) = (monitored(), json!({"app": "alertmanager"}));
+        let mut alerts = workload("StatefulSet", "alertmanager", &labels, &[]);
+        alerts["spec"]["replicas"] = 2.into();
+        alerts["spec"]["template"]["spec"]["containers"][0]["ports"] =
+            json!([{"containerPort": 9093}, {"containerPort": 9094, "name": "cluster"}]);
+        let mut client = workload("Deployment", "sync", &json!({"app": "sync"}), &[]);
+        let key = json!({"name": "settings", "key": "db.server", "optional": true});
+        client["spec"]["template"]["spec"]["containers"][0]["env"] =
+            json!([{"name": "DB", "valueFrom": {"configMapKeyRef": key}}]);
+        let scraper = workload("Deployment", "prometheus", &json!({"app": "prometheus"}), &[]);
+        add_objects(
+            &environment,
+            &[
+                alerts,
+                client,
+                scraper,
+                service("alertmanager", &labels, 9093, 9093),
+                service("admin", &json!({"app": "api"}), 80, 8081),
+            ],
+        );
+        environment.run_ok(MONITOR);
+        environment
+    })
 }
 
 #[test]

@@ -6,14 +6,13 @@ use netenf_testkit::tmux::Tmux;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use super::{Environment, PROTECT, Run, add_objects, monitored, protect, service, workload, works};
+use super::{Environment, PROTECT, Run, add_objects, protected, service, workload, works};
 
 const NOTHING_NEW: &str = "namespace/shop needs nothing new for the release\n";
 
 /// The protected shop, and these manifests without their namespace in `next.yaml`.
 fn before(release: &[Value]) -> Environment {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     let texts: Vec<_> = release
         .iter()
         .cloned()

@@ -24,12 +24,15 @@ const OPERATORS: [(&str, &str); 7] = [
 
 /// The demo's shop with these further objects, protected. Each question was answered with no.
 fn protected(deployed: &[Value]) -> Environment {
-    let environment = Environment::of_demo();
-    add_objects(&environment, deployed);
-    environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
-    environment.run_ok(MONITOR);
-    super::protect(&environment, "");
-    environment
+    Environment::shared(deployed, || {
+        let environment = Environment::of_demo();
+        add_objects(&environment, deployed);
+        environment
+            .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
+        environment.run_ok(MONITOR);
+        super::protect(&environment, "");
+        environment
+    })
 }
 
 fn write_release(environment: &Environment, release: &[Value]) {
@@ -118,6 +121,7 @@ fn scaled_object() -> Value {
 #[case::only_an_autoscaler(running_queue(None), vec![autoscaler(4)], "spec.maxReplicas")]
 #[case::higher_limit(with(running_queue(None), autoscaler(1)), vec![autoscaler(2)], "spec.maxReplicas")]
 #[case::keda(running_queue(None), vec![scaled_object()], "spec.maxReplicaCount")]
+#[ignore = "slow; `make test-slow` runs it"]
 fn further_replicas_are_asked_about_the_port_of_clients(
     #[case] deployed: Vec<Value>,
     #[case] release: Vec<Value>,
@@ -238,6 +242,7 @@ fn objects_of_known_operators() -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_pods_of_each_known_operator_get_policies() {
     let environment = protected(&operators());
     let protected = environment.files("policies");

@@ -6,8 +6,8 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use super::{
-    Environment, MONITOR, PROTECT, Run, add_objects, monitored, protect, run_printed, service,
-    undecided, workload, works,
+    Environment, MONITOR, PROTECT, Run, add_objects, monitored, protect, protected, run_printed,
+    service, undecided, workload, works,
 };
 
 fn deployment(name: &str, servers: &[&str]) -> Value {
@@ -122,8 +122,7 @@ fn the_first_protection_lays_manifests_over_the_known_objects() {
 
 #[test]
 fn a_workload_that_is_left_open_stays_visible_without_its_proposal() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     environment.run_ok("demote deploy/web --to proposal -n shop --dir policies");
     environment.run_ok("relearn deploy/web --yes -n shop --dir policies");
 
@@ -135,8 +134,7 @@ fn a_workload_that_is_left_open_stays_visible_without_its_proposal() {
 
 #[test]
 fn a_release_is_not_compared_with_objects_that_are_gone() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     std::fs::remove_file(environment.path("state.yaml")).unwrap();
 
     let run = release(&environment, &[deployment("idle", &[])]);
@@ -156,8 +154,7 @@ fn a_policy_of_the_chart_must_not_cut_what_ours_no_longer_keep_open(
     #[case] flags: &str,
     #[case] code: i32,
 ) {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     if let Some(demotion) = demotion {
         environment.run_ok(&format!("demote {demotion} -n shop --dir policies"));
     }
@@ -175,8 +172,7 @@ fn a_policy_of_the_chart_must_not_cut_what_ours_no_longer_keep_open(
 
 #[test]
 fn a_second_check_still_names_a_new_port_without_a_client() {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     let labels = json!({"app": "valkey"});
     let manifests = [deployment("valkey", &[]), service("valkey", &labels, 6380, 6380)];
     release(&environment, &manifests);

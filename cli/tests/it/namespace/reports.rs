@@ -9,10 +9,12 @@ const LEARN: &str = "learn --cluster-state state.gz --dir policies --input-file"
 
 /// The shop on Calico in monitor mode.
 fn on_calico() -> Environment {
-    let environment = Environment::with_testdata("real/calico-vxlan");
-    environment.run_ok(&format!("{LEARN} flows.gz"));
-    environment.run_ok(MONITOR);
-    environment
+    Environment::shared((), || {
+        let environment = Environment::with_testdata("real/calico-vxlan");
+        environment.run_ok(&format!("{LEARN} flows.gz"));
+        environment.run_ok(MONITOR);
+        environment
+    })
 }
 
 #[test]
@@ -72,7 +74,7 @@ fn the_printed_commands_keep_what_is_needed_and_a_stranger_ends_no_trial(
     environment.run_ok(&format!("{PROTECT} --min-window 30s --quiet-period 0s"));
     let check = |from: &str, to: &str| {
         let flags = "-n shop --cluster-state state.gz --dir policies";
-        environment.run(&format!("check --from {from} --to {to} {flags}")).code == 0
+        environment.is_allowed(&format!("--from {from} --to {to} {flags}"))
     };
     // Pods see the address of the tunnel of another node.
     for (from, to) in [

@@ -3,19 +3,18 @@
 use rstest::rstest;
 use serde_json::json;
 
-use super::{
-    Environment, PROTECT, add_objects, id, monitored, protect, undecided, workload, works,
-};
+use super::{Environment, PROTECT, add_objects, id, monitored, undecided, workload, works};
 
 const SHOP: &str = "-n shop --dir policies";
 
 /// The protected shop, with a Deployment that has no policies yet.
 fn protected() -> Environment {
-    let environment = monitored();
-    protect(&environment, "");
-    let mailer = workload("Deployment", "mailer", &json!({"app": "mailer"}), &[]);
-    add_objects(&environment, &[mailer]);
-    environment
+    Environment::shared((), || {
+        let environment = super::protected();
+        let mailer = workload("Deployment", "mailer", &json!({"app": "mailer"}), &[]);
+        add_objects(&environment, &[mailer]);
+        environment
+    })
 }
 
 fn allow(environment: &Environment, from: &str, to: &str) {

@@ -6,9 +6,12 @@ use super::{Environment, MONITOR, PROTECT, id, is_allowed, monitored, run_printe
 
 /// The shop with a call from `web` to `cache` that both ends would deny.
 fn with_violation() -> Environment {
-    let environment = monitored();
-    environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
-    environment
+    Environment::shared((), || {
+        let environment = monitored();
+        environment
+            .run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
+        environment
+    })
 }
 
 #[rstest::rstest]

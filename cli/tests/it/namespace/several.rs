@@ -75,16 +75,20 @@ fn flow(team: usize, client: usize, day: usize) -> Value {
 }
 
 fn monitored() -> Environment {
-    let environment = teams(3);
-    environment.run_ok(MONITOR);
-    environment
+    Environment::shared((), || {
+        let environment = teams(3);
+        environment.run_ok(MONITOR);
+        environment
+    })
 }
 
 fn protected() -> Environment {
-    let environment = monitored();
-    run_printed(&environment, &undecided(&environment, PROTECT)[0]["allow"]);
-    environment.run_ok(PROTECT);
-    environment
+    Environment::shared((), || {
+        let environment = monitored();
+        run_printed(&environment, &undecided(&environment, PROTECT)[0]["allow"]);
+        environment.run_ok(PROTECT);
+        environment
+    })
 }
 
 /// A field of each namespace in `status`.

@@ -3,7 +3,7 @@
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use super::{Environment, PROTECT, add_objects, monitored, protect, workload};
+use super::{Environment, PROTECT, add_objects, monitored, protect, protected, workload};
 
 const DNS: &str = "ports: [{port: 53, protocol: UDP}, {port: 53, protocol: TCP}]";
 const SYSTEM: &str = "namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: kube-system}}";
@@ -61,6 +61,7 @@ fn add(environment: &Environment, policy: &str) {
 #[case::the_neighbors_of_a_scraper(policy(&format!("ingress: [{{from: [{{{TOOLS}}}]}}]")), true)]
 #[case::a_dashboard(policy(&format!("ingress: [{{from: [{{{MONITORING}, podSelector: {{matchLabels: {{app: grafana}}}}}}]}}]")), true)]
 #[case::a_scraper_and_another_peer(policy(&format!("ingress: [{{from: [{{{MONITORING}}}, {{{TOOLS}}}]}}]")), true)]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_preflight_and_a_release_report_only_what_opens_more(
     #[case] policy: String,
     #[case] opens_more: bool,
@@ -86,8 +87,7 @@ fn the_preflight_and_a_release_report_only_what_opens_more(
 #[case::both_for_the_cluster(cluster_wide(), false)]
 #[case::another_namespace(policy(&format!("ingress: [{{from: [{{{TOOLS}}}]}}]")), true)]
 fn the_audit_reports_only_what_opens_more(#[case] policy: String, #[case] opens_more: bool) {
-    let environment = monitored();
-    protect(&environment, "");
+    let environment = protected();
     add(&environment, &policy);
 
     let run = environment.run("audit --all -o json --cluster-state state.yaml --dir policies");

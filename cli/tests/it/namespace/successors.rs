@@ -4,17 +4,9 @@ use netenf_testkit::binary::peer_program;
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use super::{
-    Environment, PROTECT, Run, monitored, protect, run_printed, service, undecided, workload,
-};
+use super::{Environment, PROTECT, Run, protected, run_printed, service, undecided, workload};
 
 const RELEASE: &str = "promote namespace/shop --protect -f next.yaml --dir policies";
-
-fn protected() -> Environment {
-    let environment = monitored();
-    protect(&environment, "");
-    environment
-}
 
 fn write_release(environment: &Environment, objects: &[Value]) {
     let texts: Vec<_> = objects.iter().map(|object| format!("---\n{object}\n")).collect();
@@ -52,9 +44,7 @@ fn allow_all(run: &Run) -> Option<&str> {
 fn works_after_release(environment: &Environment, call: &str) -> bool {
     let (from, to) = call.split_once(' ').unwrap();
     let flags = "-n shop --cluster-state state.yaml -f next.yaml --dir policies";
-    let run = environment.run(&format!("check --from {from} --to {to} {flags}"));
-    assert!(run.code <= 1, "{run}");
-    run.code == 0
+    environment.is_allowed(&format!("--from {from} --to {to} {flags}"))
 }
 
 /// Each question as `CLIENT SERVER PORTS`, with a `?` for a guess.
@@ -117,6 +107,7 @@ fn questions(environment: &Environment, command: &str) -> Vec<String> {
     &[("deployment-api-ingress", "{from: [{namespaceSelector: {}, podSelector: {matchLabels: {role: probe}}}], ports: [{port: 9200}]}")],
     "monitoring/pods/role=probe NEW:9200", "monitoring/sts/prometheus NEW:9200"
 )]
+#[ignore = "slow; `make test-slow` runs it"]
 fn a_successor_gets_what_a_person_wrote_and_no_more(
     #[case] rules: &[(&str, &str)],
     #[case] allowed: &str,
