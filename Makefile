@@ -26,7 +26,7 @@ DIST_URL ?= file://$(CURDIR)/target/dist
 # Where the agent's image will be published, without a tag. The plugin and the chart use it by default.
 DIST_IMAGE ?=
 
-.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-rest test-extra test-schemas test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-review test-cluster test-image fuzz generate bench-tools bench bench-agent bench-review bench-cluster bench-violations bench-node score doc clean
+.PHONY: help toolchain check lint-crates test-oldest test-upgrade local-cluster deps cluster cluster-down demo-cluster conformance test-vm soak test-e2e test-kernel build static-agent image dist-tools dist chart version demo fmt lint test test-all test-ci test-slow test-packets test-extra test-schemas test-unit test-cli test-scale test-simulation test-audit test-fuzz test-interop test-cilium test-on-cilium test-on-argocd test-review test-cluster test-image fuzz generate bench-tools bench bench-agent bench-review bench-cluster bench-violations bench-node score doc clean
 
 help: ## Show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | awk -F ':.*## ' '{printf "  make %-14s %s\n", $$1, $$2}'
@@ -120,12 +120,16 @@ check: toolchain ## Before a commit: `make lint` and `make test`
 test: toolchain ## Unit, property, snapshot and command-line tests: Rust and gcc are enough
 	@tests/run.sh unit cli
 
-test-all: test test-rest ## Everything that CI runs; needs Go, micromamba and root, installs packages, and names what it leaves out
+test-all: test deps ## All groups of tests; needs Go, micromamba and root, installs packages, and names what it leaves out
+	@tests/run.sh --continue lint slow cluster packets e2e kernel interop schemas extra fuzz
 
-test-rest: deps
-	@tests/run.sh --continue lint extra schemas fuzz interop cluster kernel e2e
+test-ci: deps ## What CI runs after `make test`: the linters, and the groups slow, cluster and packets
+	@tests/run.sh --continue lint slow cluster packets
 
-test-extra: toolchain ## The tests that `make test` skips: they need tmux, jq, Chromium, Graphviz or ../shared
+test-slow: toolchain ## The long property tests and tests of size that `make test` skips: Rust and gcc are enough
+	@tests/run.sh slow
+
+test-extra: toolchain ## The other tests that `make test` skips: they need tmux, jq, Chromium, Graphviz or ../shared
 	@tests/run.sh extra
 
 test-schemas: toolchain ## The CEL rules of the CRDs, the protobuf definitions and their bindings
@@ -137,7 +141,7 @@ test-unit: toolchain ## Unit, property, snapshot, drift and tidy tests: no netwo
 test-cli: toolchain ## The command line as a process
 	@tests/run.sh cli
 
-test-fuzz: toolchain ## A short run of the fuzzers, with a fixed seed
+test-fuzz: toolchain ## A short run of the fuzzer on each parser, with a fixed seed
 	@tests/run.sh fuzz
 
 test-interop: toolchain ## Genuine Kubernetes code, kubectl, kube-network-policies and an OpenTelemetry Collector beside ours
@@ -149,7 +153,10 @@ test-cilium: toolchain ## A long comparison with Cilium's evaluator: 133,000 con
 test-cluster: toolchain ## The agent, the plugin and the chart against a genuine API server
 	@tests/run.sh cluster
 
-test-e2e: deps ## On a local cluster with kubelets and pods, as root
+test-packets: deps ## What is blocked on a local cluster, by kube-router and by our enforcer, as root
+	@CI=1 tests/run.sh packets
+
+test-e2e: deps ## The other tests on a local cluster with kubelets and pods, as root
 	@CI=1 tests/run.sh e2e
 
 test-on-cilium: export ENFORCER = cilium
@@ -170,7 +177,7 @@ test-scale: toolchain ## Protecting 200 workloads beside 20 and 50 namespaces be
 	$(CARGO) test --locked $(ALL) --bins --test cluster -- --ignored a_cluster_keeps_20_000_revisions
 
 test-simulation: toolchain ## 10,000 simulated lives of a namespace, and as many with scopes, or LIVES; not part of `make test-all`
-	CARGO_PROFILE_DEV_OPT_LEVEL=1 PROPTEST_CASES=$${LIVES:-10000} $(CARGO) test --locked $(ALL) --test simulation -- any_life any_scopes
+	CARGO_PROFILE_DEV_OPT_LEVEL=1 PROPTEST_CASES=$${LIVES:-10000} $(CARGO) test --locked $(ALL) --test simulation -- --ignored any_life any_scopes
 
 test-audit: toolchain ## The audit of other projects' files with each application and each rule removed; not part of `make test-all`
 	CI=1 $(CARGO) test --locked $(ALL) --bins --test it -- --ignored --nocapture audit::corpora::removal

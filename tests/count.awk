@@ -5,7 +5,8 @@
 
 /^test result:/ { passed += $4; failed += $6; skipped += $8; has_results = 1 }
 
-# With ran_extra=1, another step has run these.
+# With ran_slow=1 and ran_extra=1, another step has run these.
+ran_slow && /^test .* ignored, slow;/ { skipped--; next }
 ran_extra && /^test .* ignored, needs .*`make test-all` runs it/ { skipped--; next }
 
 /^test .* \.\.\. ignored, / { sub(/^test .* \.\.\. ignored, /, ""); by_reason[$0]++ }

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Usage: run.sh [--continue] GROUP...
 #
-# Builds and runs groups of tests: unit and cli, which need only Rust and gcc; extra, which is those of their tests that
-# need more; lint, schemas, fuzz, interop, cluster, kernel, e2e and oldest. Prints a line for each step, the output of
-# those that fail, and at the end the slowest and the skipped tests. The output of all steps is in target/test-logs.
+# Builds and runs groups of tests: unit and cli, which need only Rust and gcc; slow and extra, which are those of their
+# tests that take long or need more; lint, cluster, packets, e2e, kernel, interop, schemas, fuzz and oldest.
+# docs/testing.md says what each covers. Prints a line for each step with its time and CPU time, the output of those that
+# fail, and at the end the slowest and the skipped tests. The output of all steps is in target/test-logs.
 # With --continue, the last run's output stays there, and its tests count in the summary.
 #
 # `cargo test` runs one test program after the other, although those with servers mostly wait. Here they run side by
@@ -110,10 +111,12 @@ group_of() {
   esac
 }
 
-# Prints the tests of a program that are ignored because they need more than Rust and gcc.
-extra_tests() {
+# ignored_tests PROGRAM GROUP: prints the tests that are ignored for the reason of the group slow or extra.
+ignored_tests() {
+  local reason='slow;'
+  [[ $2 == slow ]] || reason='needs '
   RUSTC_BOOTSTRAP=1 "$1" -Zunstable-options --list --format=json |
-    sed -nE 's/.*"name": "([^"]*)".*"ignore_message": "needs .*/\1/p'
+    sed -nE 's/.*"name": "([^"]*)".*"ignore_message": "'"$reason"'.*/\1/p'
 }
 
 # run_tests PATTERN LABEL ARGUMENTS...: runs the test programs whose "GROUP PACKAGE/TARGET" matches.
@@ -123,8 +126,8 @@ run_tests() {
   while IFS=$'\t' read -r -u 3 folder target program; do
     name="$(group_of "${folder##*/}/$target") ${folder##*/}/$target"
     [[ $name =~ $pattern ]] || continue
-    if [[ $label == extra ]]; then
-      mapfile -t names < <(extra_tests "$program")
+    if [[ $label == slow || $label == extra ]]; then
+      mapfile -t names < <(ignored_tests "$program" "$label")
       ((${#names[@]} > 0)) || continue
     fi
     count=$((count + 1))
@@ -138,9 +141,10 @@ run_tests() {
 
 fetch_peers() {
   local peers=() peer
-  if has cluster kernel e2e oldest; then peers+=(control-plane kubectl etcd); fi
-  if has cluster e2e oldest; then peers+=(helm hubble otelcol); fi
-  if has e2e oldest; then peers+=(node addons agnhost servers); fi
+  if has cluster kernel packets e2e oldest; then peers+=(control-plane kubectl etcd); fi
+  if has cluster packets e2e oldest; then peers+=(helm); fi
+  if has cluster e2e oldest; then peers+=(hubble otelcol); fi
+  if has packets e2e oldest; then peers+=(node addons agnhost servers); fi
   if has cluster oldest; then peers+=(promtool); fi
   if has cluster; then peers+=(flux-apply); fi
   if has e2e; then peers+=(network-policy-api shop); fi
@@ -154,15 +158,20 @@ fetch_peers() {
 
 build_tests() {
   local targets=()
-  if has unit cli extra; then step build build --bins --tests; fi
+  if has unit cli slow extra; then step build build --bins --tests; fi
   if has schemas; then targets+=(--test=schemas); fi
   if has interop; then targets+=(--test={interop,collector}); fi
-  if has cluster kernel e2e oldest; then targets+=(--test={cluster,chart,kernel,e2e,conformance}); fi
+  if has cluster oldest; then targets+=(--test={cluster,chart}); fi
+  if has packets e2e oldest; then targets+=(--test=e2e); fi
+  if has e2e; then targets+=(--test=conformance); fi
+  if has kernel; then targets+=(--test=kernel); fi
   if ((${#targets[@]} > 0)); then step "build suites" build --bins "${targets[@]}"; fi
 }
 
 with_nodes() {
-  if has e2e; then run_tests '^e2e ' '' --test-threads=32; fi
+  local packets=(packets:: boundary:: enforcing::)
+  if has packets; then run_tests '^e2e ' packets "${packets[@]}"; fi
+  if has e2e; then run_tests '^e2e ' '' --test-threads=32 "${packets[@]/#/--skip=}"; fi
   if has oldest; then
     run_tests '^e2e ' workflow --test-threads=8 learning:: roles:: apply:: node_agent:: chart::upgrade
   fi
@@ -172,6 +181,7 @@ with_nodes() {
 beside_nodes() {
   if has unit; then NETENF_TEST_STANDALONE=1 run_tests '^unit ' ''; fi
   if has cli; then NETENF_TEST_STANDALONE=1 run_tests '^cli ' ''; fi
+  if has slow; then NETENF_TEST_STANDALONE=1 run_tests '^(unit|cli) ' slow --ignored --exact; fi
   if has extra; then run_tests '^(unit|cli) ' extra --ignored --exact; fi
   if has schemas; then run_tests '^schemas ' ''; fi
   if has interop; then
@@ -226,11 +236,11 @@ summarize() {
   [[ -z $slowest ]] || printf '\nThe ten slowest tests:\n%s\n' "$slowest"
   printf '\nAll steps took %d s.\n' $SECONDS
   [[ ! -e $logs/failed ]] || sed 's/^/failed step: /' "$logs/failed"
-  count_tests reasons=1 ran_extra="$(has extra && echo 1)" "$logs"/*.log
+  count_tests reasons=1 ran_slow="$(has slow && echo 1)" ran_extra="$(has extra && echo 1)" "$logs"/*.log
 }
 
-[[ $groups =~ ^(\ (lint|unit|cli|extra|schemas|fuzz|interop|cluster|kernel|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
-if has lint interop cluster kernel e2e oldest; then tests/require.sh go; fi
+[[ $groups =~ ^(\ (lint|unit|cli|slow|extra|schemas|fuzz|interop|cluster|kernel|packets|e2e|oldest))+\ $ ]] || fail "unknown group in:$groups"
+if has lint interop cluster kernel packets e2e oldest; then tests/require.sh go; fi
 if has lint fuzz; then tests/require.sh g++; fi
 tests/require.sh flock
 mkdir -p "$logs"

@@ -24,7 +24,7 @@ jobs:
           persist-credentials: false
       - run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - uses: Swatinem/rust-cache@v2
-      - run: make test
+      - run: make test test-slow
       # Two of these tests read ../shared, which the runner lacks. With the variable CI, they would fail.
       - run: env -u CI make test-schemas
       - run: make demo

@@ -334,6 +334,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 300, failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn a_kill_between_any_two_writes_loses_no_rule_and_no_violation(
         flows in flows(),
         flushes in prop::collection::vec(0_usize..40, 0..6),
@@ -347,6 +348,7 @@ proptest! {
 
     /// An unanswered write may be stored or not.
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn a_lost_answer_loses_nothing(
         flows in flows(),
         flushes in prop::collection::vec(0_usize..40, 0..6),
@@ -365,6 +367,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn a_new_leader_rewrites_nothing(
         flows in flows(),
         flushes in prop::collection::vec(0_usize..40, 0..6),

@@ -79,6 +79,7 @@ fn objects(workload: usize) -> Vec<Object> {
 
 /// The agent holds this index all the time.
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn ten_thousand_pods_need_little_memory() {
     let mut index = Index::default();
     let mut used = std::collections::BTreeMap::<String, i64>::new();

@@ -27,6 +27,7 @@ fn write_all(agent: &Agent, term: &mut Term, server: &mut ApiServer, now: Instan
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn all_rules_are_written_a_part_at_a_time_and_counts_within_the_budget() {
     let mut server = ApiServer { max_writes: u64::MAX, ..ApiServer::default() };
     let agent = Agent::start(&server);

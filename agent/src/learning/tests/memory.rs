@@ -89,6 +89,7 @@ fn nothing_expires_before_it_is_written() {
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn ten_thousand_workloads_leave_nothing_behind() {
     let mut churn = Churn::start(None);
     for round in 0..50 {

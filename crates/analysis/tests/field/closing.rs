@@ -232,6 +232,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn unknown_fields_in_a_rule_never_allow_more(
         spec in spec(&["Accept", "Deny", "Pass"]), pick in any::<Pick>(), beside in any::<bool>(),
     ) {
@@ -245,6 +246,7 @@ proptest! {
 
     /// Without Pass rules, because dropping one changes what follows.
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn unknown_fields_in_a_policy_never_allow_more(
         spec in spec(&["Accept", "Deny"]), pick in any::<Pick>(), beside in any::<bool>(),
     ) {

@@ -273,6 +273,7 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(192))]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn order_repetition_and_splitting_do_not_matter(
         world in world(),
         attempts in prop::collection::vec(attempt(), 1..25),

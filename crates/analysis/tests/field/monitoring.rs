@@ -109,6 +109,7 @@ proptest! {
 
     /// Another policy in monitor mode changes nothing, whatever it allows.
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn monitoring_reports_what_protecting_would_deny(
         world in world(),
         policies in policies(),

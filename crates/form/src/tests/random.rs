@@ -257,6 +257,7 @@ proptest! {
     #![proptest_config(config())]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_compact_form_decides_as_its_sources(policies in policies(), adds_labels: bool) {
         let sources: Vec<_> = policies.iter().cloned().map(source).collect();
         let manifests = compact(&sources, &Surroundings { adds_labels, ..Surroundings::default() });
@@ -267,6 +268,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_helm_form_passes_its_comparison(policies in policies()) {
         // Some workloads are of the release, and some are not.
         let text = json!(policies).to_string().replace("tier", "release");
@@ -279,6 +281,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_comparison_fails_exactly_if_a_verdict_differs(old in policies(), position: prop::sample::Index) {
         let new = without_item(&old, position);
         let text: Vec<_> = new.iter().map(Value::to_string).collect();

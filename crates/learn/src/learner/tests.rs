@@ -500,6 +500,7 @@ fn node_states_do_not_depend_on_order() {
 }
 
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn memory_does_not_grow_with_observations() {
     let config = Config {
         external: ExternalPeers::Addresses,

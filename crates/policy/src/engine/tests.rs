@@ -155,6 +155,7 @@ proptest! {
     #![proptest_config(cases(100))]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_engine_finds_rules_that_are_far_apart(cluster in cluster(), packets in packets()) {
         let mut cluster = cluster;
         for policy in (0..20).map(filler) {

@@ -119,11 +119,13 @@ proptest! {
     #![proptest_config(config())]
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_guarantees_hold_in_any_life(setup in setup(), events in prop::collection::vec(event(), 0..24)) {
         Life::run(setup, &events);
     }
 
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_guarantees_hold_with_any_scopes(setup in setup(), events in prop::collection::vec(event_with_scopes(), 0..20)) {
         Life::run(setup, &[&[BOUNDARY], &events[..]].concat());
     }
@@ -196,6 +198,7 @@ fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
 }
 
 #[rstest]
+#[ignore = "slow; `make test-slow` runs it"]
 fn the_guarantees_hold_through_all_releases(
     #[values(CILIUM, ISTIO, FOLDER, Setup { is_folder: true, ..ISTIO })] setup: Setup,
     #[values(Whole, Partial)] extent: Extent,

@@ -105,6 +105,7 @@ fn the_plugin_decides_what_is_seen_of_a_service(
 /// `check` evaluates a route, the preflight asks for its denial, the map and drafts for its verdict,
 /// and `explain` lists links.
 #[test]
+#[ignore = "slow; `make test-slow` runs it"]
 fn all_views_of_a_call_agree() {
     let proxies = [PLAIN, AMBIENT, SIDECAR, TUNNEL_SIDECAR, LINKERD];
     let open: [&[u16]; 4] = [&[80, 5432], &[15008], &[4143], &[80, 4143, 15008]];

@@ -333,6 +333,7 @@ fn job_and_pod(number: i64, job: &str, pod: &str) -> [Object; 2] {
 #[case::of_one_name("db", "db-0")]
 #[case::of_new_names("web", "web-{}")]
 #[case::with_their_owners("report-{}", "report-{}-x")]
+#[ignore = "slow; `make test-slow` runs it"]
 fn memory_does_not_grow_with_the_number_of_created_pods(#[case] owner: &str, #[case] name: &str) {
     let mut index = Index::default();
     let mut sizes = BTreeSet::new();

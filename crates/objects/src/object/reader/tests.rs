@@ -195,6 +195,7 @@ fn deep_nesting_is_left_to_the_library() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(256))]
     #[test]
+    #[ignore = "slow; `make test-slow` runs it"]
     fn the_size_of_reads_does_not_matter(size in 1_usize..200) {
         for text in [vec![STATE.to_owned()], as_json(STATE).into()].concat() {
             prop_assert_eq!(read_used(text.as_bytes(), size), read_used(text.as_bytes(), 1 << 20));
