@@ -8,9 +8,9 @@ tests/require.sh g++
 start=$1
 shift
 # Our crates are compiled again with counters, and optimized, since speed finds more. Libraries are shared with
-# the other tests: selecting one small test enables the same features.
+# the other tests.
 export RUSTC_WORKSPACE_WRAPPER=$PWD/fuzz/rustc.sh CARGO_PROFILE_DEV_OPT_LEVEL=1
-cargo build --locked --quiet --workspace --features netenf-fuzz/fuzzers --bin=fuzzer --test=allocation
+cargo build --locked --quiet --workspace --features netenf-fuzz/fuzzers --example=fuzzer
 [[ $start != build ]] || exit 0
 target=${CARGO_TARGET_DIR:-target}
 
@@ -21,7 +21,7 @@ while read -r -u 3 name patterns; do
   mkdir -p "$inputs" "$target/fuzz/failures"
   for file in $patterns; do cp "$file" "$inputs/${file//\//_}"; done
   echo "fuzzing $name" >&2
-  NETENF_FUZZ=$name "$target/debug/fuzzer" -artifact_prefix="$target/fuzz/failures/$name-" -max_len=65536 \
+  NETENF_FUZZ=$name "$target/debug/examples/fuzzer" -artifact_prefix="$target/fuzz/failures/$name-" -max_len=65536 \
     -timeout=10 -rss_limit_mb=2048 -verbosity=0 -print_funcs=0 -print_final_stats=1 "$@" "$inputs" 2>&1 |
     { grep -vE '# Uses: |^###### |^WARNING: Failed to find function' || true; }
 done 3<fuzz/seeds.txt

@@ -219,7 +219,7 @@ lint_and_fuzz() {
     # --all-targets leaves out the suites that `cargo test` does not run.
     step "lint clippy suites" "${idle[@]}" cargo clippy "${all[@]}" --bins --test '*' -- -D warnings
     step "lint doc" "${idle[@]}" env RUSTDOCFLAGS="-D warnings" \
-      cargo doc "${all[@]}" --no-deps --lib --bins --example=recording
+      cargo doc "${all[@]}" --no-deps --lib --bins --example=fuzzer
   fi
   if has fuzz; then
     step "fuzz build" "${idle[@]}" bash fuzz/run.sh build

@@ -8,6 +8,9 @@ mod packets;
 mod recording;
 mod selector;
 
+#[cfg(feature = "fuzzers")]
+pub use libfuzzer_sys::fuzz_target;
+
 /// Parses an input, and panics if the parser breaks a promise.
 pub type Check = fn(&[u8]);
 

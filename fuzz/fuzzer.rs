@@ -4,8 +4,7 @@
 
 use std::sync::LazyLock;
 
-use libfuzzer_sys::fuzz_target;
-use netenf_fuzz::{Check, find_check};
+use netenf_fuzz::{Check, find_check, fuzz_target};
 
 static CHECK: LazyLock<Check> = LazyLock::new(|| {
     let name = std::env::var("NETENF_FUZZ").unwrap_or_default();
