@@ -21,7 +21,7 @@ mod kept_blocked;
 mod opening;
 
 pub use crate::lifecycle::peer::{is_hidden, may_hide};
-pub use end::{End, peer_name, port_name};
+pub use end::{End, namespace_in_name, peer_name, port_name};
 pub use group::{ConnectionGroup, group_by_connection, join_outside_clients};
 pub use kept_blocked::{KeptBlocked, is_meant_to_pass};
 pub use opening::Opening;

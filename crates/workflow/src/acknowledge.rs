@@ -204,7 +204,8 @@ impl<'a, S: StoreView> Deciding<'a, S> {
     /// Gives a row between two namespaces an entry for each call that its boundaries do not list, so
     /// that the decision covers no other client or server.
     fn name_calls(&mut self, row: &mut Row, index: &Index) {
-        let denying: BTreeSet<_> = row.entries.iter().map(|entry| entry.object.clone()).collect();
+        let undecided = row.entries.iter().filter(|entry| !entry.item.accepted);
+        let denying: BTreeSet<_> = undecided.map(|entry| entry.object.clone()).collect();
         row.entries.retain(|entry| entry.listing != Listing::Missing);
 
         let calls: Vec<_> = row.rows_of_calls().collect();

@@ -279,11 +279,9 @@ impl<S: StoreView> Allowing<'_, S> {
             }
 
             // A new rule for a network may also cover a connection that a person had blocked.
-            reversed.extend(
-                KeptBlocked::of([&before])
-                    .missing_in(&KeptBlocked::of([&after]))
-                    .map(ToString::to_string),
-            );
+            let kept = KeptBlocked::reasons(&after);
+            let decided = KeptBlocked::reasons(&before).into_keys();
+            reversed.extend(decided.filter(|name| !kept.contains_key(name)));
             let is_new = store.find(&after.key()).is_none();
             plan.warnings.extend(rule::check_enforceable(store, &before, &after)?);
             if !is_new {

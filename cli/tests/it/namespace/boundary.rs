@@ -296,7 +296,14 @@ fn a_new_boundary_asks_about_what_the_deleted_one_kept_blocked() {
     assert_eq!(environment.run("demote namespace/shop --dir policies").code, 1);
     environment.run_ok("demote namespace/shop --to proposal --dir policies");
     assert!(!environment.run_ok(BOUNDARY).contains("partner"));
-    assert_eq!(undecided(&environment, PROTECT)[0]["client"], "namespace/partner");
+    let row = &undecided(&environment, PROTECT)[0];
+    assert_eq!(row["client"], "namespace/partner");
+
+    // No status lists this call, so an annotation has the decision.
+    run_printed(&environment, &row["ack"]);
+    let run = environment.run(&format!("allow {} --dir policies", row["id"].as_str().unwrap()));
+    let ended = "allowed by the new rules: partner/deployment/billing -> shop/deployment/api";
+    assert!(run.stderr.contains(ended), "{run}");
 }
 
 #[test]

@@ -16,7 +16,7 @@ use netenf_learn::mesh::parse_service_account;
 use netenf_learn::{ClusterLookup as _, Note, Workload};
 use netenf_objects::{Index, translation};
 use netenf_policy::Labels;
-use netenf_proposals::connection::KeptBlocked;
+use netenf_proposals::connection::{KeptBlocked, namespace_in_name};
 use netenf_proposals::default_deny::DefaultDeny;
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::violation_peer;
@@ -141,11 +141,7 @@ fn without_details(rule: &RuleEvidence) -> RuleEvidence {
 
 /// Whether the client or the server in the name of a connection is in `namespace`.
 fn has_end_in(connection: &str, namespace: &str) -> bool {
-    connection.split(' ').any(|end| match end.split_once('/') {
-        Some(("namespace", name)) if !name.contains('/') => name == namespace,
-        Some((first, rest)) => first == namespace && rest.contains('/'),
-        None => false,
-    })
+    connection.split(' ').any(|end| namespace_in_name(end) == Some(namespace))
 }
 
 /// The `copy` of a default-deny with those pods that the `original` leaves open and the viewer knows.

@@ -51,6 +51,14 @@ pub fn peer_name(peer: &PeerRef) -> String {
     }
 }
 
+/// The namespace in a [`peer_name`], if it has one.
+pub fn namespace_in_name(name: &str) -> Option<&str> {
+    match name.split_once('/')? {
+        ("namespace", namespace) if !namespace.contains('/') => Some(namespace),
+        (namespace, rest) => rest.contains('/').then_some(namespace),
+    }
+}
+
 /// A port or a range with its protocol, such as `80/TCP`; the protocol alone without a port.
 pub fn port_name(first: Option<u16>, last: Option<u16>, protocol: Protocol) -> String {
     match (first, last) {

@@ -6,7 +6,7 @@ use netenf_api::metadata::KEPT_BLOCKED_ANNOTATION;
 use netenf_api::{Mode, RuleEvidence, Violation};
 use netenf_learn::Note;
 
-use super::{ConnectionKey, End, is_hidden};
+use super::{ConnectionKey, End, is_hidden, namespace_in_name};
 use crate::lifecycle::peer::{is_added_for_network, violation_peer};
 use crate::lifecycle::{Resource, boundary};
 
@@ -81,10 +81,7 @@ impl KeptBlocked {
 
     /// Removes those about the calls from the namespace `client` to the namespace `server` on a port.
     pub fn remove_between(object: &mut Resource, [client, server]: [&str; 2], port_name: &str) {
-        let is_in = |end: &str, namespace| match end.split('/').collect::<Vec<_>>()[..] {
-            ["namespace", own] | [own, _, _] => own == namespace,
-            _ => false,
-        };
+        let is_in = |end: &str, namespace: &str| namespace_in_name(end) == Some(namespace);
         let mut all = Self::annotated(object);
         all.retain(|name, _| match name.split(' ').collect::<Vec<_>>()[..] {
             [from, _, to, port] => !(is_in(from, client) && is_in(to, server) && port == port_name),
@@ -198,8 +195,8 @@ impl KeptBlocked {
                 && self.by_name.contains(&self.for_any_run(key).to_string()))
     }
 
-    /// The connections that `later` no longer keeps blocked.
-    pub fn missing_in<'a>(&'a self, later: &'a Self) -> impl Iterator<Item = &'a ConnectionKey> {
-        self.decided.difference(&later.decided)
+    /// The connections whose decisions a status has.
+    pub fn listed(&self) -> impl Iterator<Item = &ConnectionKey> {
+        self.decided.iter()
     }
 }

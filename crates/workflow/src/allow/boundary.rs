@@ -247,10 +247,12 @@ fn remove_answered(boundary: &mut Resource, row: &Row, on_all_ports: &[String]) 
     for key in row.keys_of_calls() {
         KeptBlocked::annotate(boundary, &key, None);
     }
-    if let (Some(client), Some(server)) = (&row.client.namespace, &row.server.namespace)
-        && let peer = if *client == boundary.key().namespace { server } else { client }
-        && has_namespace(boundary, peer, row.protocol, row.port)
-    {
+
+    let (Some(client), Some(server)) = (&row.client.namespace, &row.server.namespace) else {
+        return;
+    };
+    let peer = if *client == boundary.key().namespace { server } else { client };
+    if has_namespace(boundary, peer, row.protocol, row.port) {
         KeptBlocked::remove_between(boundary, [client, server], &row.key().port_name());
     }
 }

@@ -28,10 +28,10 @@ use crate::table::rows_of_rules;
 /// needs its rule too, and a Job may not repeat its call until then.
 pub fn expect_admitted_calls(store: &impl StoreView, traffic: &mut RecordedTraffic) {
     let mut calls: Vec<_> = admitted_attempts(store, traffic).into_iter().cloned().collect();
-    // No evidence says who has admitted a scraper or an ingress controller, so its calls are only
-    // asked about.
-    let of_discovering = traffic.denied.iter().filter(|edge| may_be_admitted(store, edge));
-    calls.extend(of_discovering.map(|edge| ObservedEdge { has_only_failed: true, ..edge.clone() }));
+    // No evidence says that a person has admitted a scraper or an ingress controller. So its dropped
+    // calls count as failed ones, which get a question instead of a rule.
+    let unproven = traffic.denied.iter().filter(|edge| may_be_admitted(store, edge));
+    calls.extend(unproven.map(|edge| ObservedEdge { has_only_failed: true, ..edge.clone() }));
     if calls.is_empty() {
         return;
     }
@@ -113,10 +113,11 @@ pub(crate) fn with_answers(
 pub(crate) fn warn_of_opened(store: &impl StoreView, boundary: &Resource) -> Option<UserMessage> {
     let (key, direction) = (boundary.key(), render::learned_direction(boundary.direction()?));
     let before = store.find(&key).map(|stored| &stored.object);
-    let (kept_blocked, none) =
-        (KeptBlocked::of(store.objects_in(&key.namespace)), KeptBlocked::default());
+    // `allow` names the decisions that it removes from the boundary.
+    let others = store.objects_in(&key.namespace).filter(|object| object.key() != key);
+    let kept_blocked = KeptBlocked::of(others.chain([boundary]));
 
-    let opened = kept_blocked.missing_in(&none).filter(|call| {
+    let opened = kept_blocked.listed().filter(|call| {
         let ends = direction.subject_and_peer(&call.client, &call.server);
         let (End::Namespaced { namespace: own, .. }, End::Namespaced { namespace, .. }) = ends
         else {
