@@ -77,12 +77,19 @@ impl Connection {
             Err(ClientError::Agent { .. }) => None,
             Err(_) => if_readable(self.maintained_table(namespace))?.flatten().map(agent_version),
         };
+        let is_agent_known = agent.is_some();
         if let Some(version) = agent.filter(|version| is_older(version.as_deref())) {
             return Ok(Some(OlderPart::Agent(version)));
         }
 
         // A new namespace has no table yet, and older CRDs would drop the fields that they lack.
-        let Some(description) = self.policy_description()? else { return Ok(None) };
+        let description = match self.policy_description() {
+            Ok(Some(description)) => description,
+            Ok(None) => return Ok(None),
+            // The chart upgrades both, and an `allow` during an outage must not depend on this request.
+            Err(_) if is_agent_known => return Ok(None),
+            Err(error) => return Err(error),
+        };
         let version = description
             .rsplit_once(RELEASE_PREFIX)
             .map(|(_, version)| version.trim_end_matches('.').to_owned());
