@@ -212,12 +212,6 @@ spec:
                   left out.
                 format: int64
                 type: integer
-              supportsScopes:
-                default: false
-                description: >-
-                  Whether the agent enforces the boundary of a namespace, and a default-deny on
-                  Istio.
-                type: boolean
               unavailableNodes:
                 default: []
                 description: The first 100 nodes whose flows are missing.

@@ -129,7 +129,6 @@ impl SourceReporter {
             ));
         }
         FlowSourceStatus {
-            supports_scopes: true,
             lists_sockets: self.lists_sockets,
             nodes_without_sockets: unlisted
                 .take(flow_source::MAX_NODES)

@@ -330,6 +330,11 @@ fn a_released_export_is_replaced_unless_it_was_edited(
 fn custom_resources_keep_the_fields_and_values_of_the_last_release() {
     for entry in recorded(LAST_RELEASE).join("cluster/crds").read_dir().unwrap() {
         let released = entry.unwrap().path();
+        // The agent keeps writing its FlowSource anew, so that stores nothing.
+        if released.ends_with("flowsources.yaml") {
+            continue;
+        }
+
         let current = repository().join("crds").join(released.file_name().unwrap());
         let [released, current] = [released, current].map(|path| {
             let mut found = BTreeSet::new();

@@ -76,8 +76,6 @@ pub struct FlowSourceStatus {
     /// The kind of policies that the agent learns and enforces.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub backend: Option<crate::Backend>,
-    /// Whether the agent enforces the boundary of a namespace, and a default-deny on Istio.
-    pub supports_scopes: bool,
     /// The address that the agent connects to, or listens on for istio and node.
     pub endpoint: String,
     /// Ready: flows can arrive. Otherwise the message names the cause and the fix.

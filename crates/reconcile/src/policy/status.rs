@@ -243,7 +243,6 @@ fn refused(state: &PolicyState<'_>, error: &str) -> String {
 
 fn foreign(state: &PolicyState<'_>) -> String {
     let key = policy_key(state.policy);
-    // An export of an earlier version wrote such objects in monitor mode.
     let is_dry_run = state.native.is_some_and(NativePolicy::is_dry_run);
     let danger = match state.dry_run {
         DryRunSupport::Unknown if is_dry_run => {

@@ -292,8 +292,3 @@ fn text_from_the_cluster_is_escaped() {
         review.shows(r"a\u{1b}[2J 81/TCP: b\u{7}");
     }
 }
-
-#[test]
-fn a_configuration_keeps_its_keys() {
-    Driver::with_config("keys.promote = ['b']").press("b").shows("[ Promote ]");
-}

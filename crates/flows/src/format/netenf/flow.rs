@@ -102,7 +102,7 @@ impl From<Observation> for Flow {
             direction: flow.direction.map(Word),
             reporter: flow.reporter.map(Word),
             denied_by: flow.denied_by.map(Arc::unwrap_or_clone).map(policy),
-            // Earlier versions refuse another word. Other fields say the same.
+            // Other fields show the other kinds.
             denial_kind: flow
                 .denial_kind
                 .filter(|kind| matches!(kind, DenialKind::Rule | DenialKind::Isolation))
