@@ -180,7 +180,8 @@ with_nodes() {
 # These mostly compute, and have ample time limits.
 beside_nodes() {
   if has unit; then NETENF_TEST_STANDALONE=1 run_tests '^unit ' ''; fi
-  if has cli; then NETENF_TEST_STANDALONE=1 run_tests '^cli ' ''; fi
+  # The plugin waits for the disk after each write.
+  if has cli; then NETENF_TEST_STANDALONE=1 run_tests '^cli ' '' --test-threads=$((2 * $(nproc))); fi
   if has slow; then NETENF_TEST_STANDALONE=1 run_tests '^(unit|cli) ' slow --ignored --exact; fi
   if has extra; then run_tests '^(unit|cli) ' extra --ignored --exact; fi
   if has schemas; then run_tests '^schemas ' ''; fi
