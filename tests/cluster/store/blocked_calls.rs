@@ -18,10 +18,14 @@ const STRANGER: &str = "partner/stranger > shop/vault:9102";
 const POLICY: &str = "wnp/deployment-vault-ingress";
 const CHECK: &str = "check --from partner/deployment/stranger --to deployment/vault:9102";
 
+/// The exit codes of [`CHECK`].
+const ALLOWED: i32 = 0;
+const DENIED: i32 = 1;
+
 #[rstest]
-#[case::acknowledged_before(Some("ack --reason unwanted"), 1)]
-#[case::acknowledged_after(None, 1)]
-#[case::allowed(Some("allow"), 0)]
+#[case::acknowledged_before(Some("ack --reason unwanted"), DENIED)]
+#[case::acknowledged_after(None, DENIED)]
+#[case::allowed(Some("allow"), ALLOWED)]
 fn tightening_opens_a_blocked_call_only_if_it_is_allowed(
     #[case] answer: Option<&str>,
     #[case] verdict: i32,
@@ -87,7 +91,7 @@ fn the_audit_finds_a_rule_that_a_promotion_has_made_from_a_blocked_call() {
     assert_eq!(finding["object"]["name"], "deployment-vault-ingress");
     let (_, command) = finding["fix"].as_str().unwrap().split_once("kubectl netenf ").unwrap();
     user.run(command.trim_end_matches(" -n shop"));
-    user.expect(CHECK, 1, "deployment-vault-ingress");
+    user.expect(CHECK, DENIED, "deployment-vault-ingress");
     shop.kubectl.wait("the finding is gone", |_| findings(user).is_empty());
 }
 
