@@ -36,7 +36,7 @@ mod summary;
 
 pub(crate) use admission::{Admissions, add_evidence};
 pub use answers::expect_admitted_calls;
-pub(crate) use answers::{admitted_attempts, keep_answers, warn_of_opened, with_answers};
+pub(crate) use answers::{admits, admitted_attempts, keep_answers, warn_of_opened, with_answers};
 pub(crate) use summary::describe;
 
 /// A boundary with its exceptions, while rules are added to them.

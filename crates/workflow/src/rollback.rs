@@ -40,6 +40,7 @@ pub fn rollback<S: StoreView>(
     for stored in selected {
         let restored = restore(store, stored, number, &mut plan)?;
         other_end::remove_rules(store, &restored, selected, &mut other_ends, &mut plan)?;
+        other_end::remove_copies(store, &restored, &mut other_ends, &mut plan)?;
         let summary = format!("back to revision {}", restored.number);
         plan.add_result(stored.object.key(), format!("rolled {summary}"));
         replace(store, stored, restored.object, summary, &mut plan);

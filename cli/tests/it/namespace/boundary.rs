@@ -224,6 +224,21 @@ fn tightening_keeps_an_undecided_neighbor_of_an_allowed_client_out() {
 }
 
 #[test]
+fn tightening_does_not_bring_back_a_rule_that_was_rolled_back() {
+    let environment = protected();
+    let partner = "partner/deployment/billing";
+    let allow = format!("allow --from {partner} --to deployment/api:9000 -n shop --dir policies");
+    environment.run_ok(&allow);
+    assert!(works(&environment, partner, "deployment/api:9000"));
+    environment.run_ok("rollback namespace-boundary-ingress -n shop --dir policies");
+
+    environment.run_ok(TIGHTEN);
+    protect(&environment, PROTECT, "ack");
+    assert!(!works(&environment, partner, "deployment/api:9000"));
+    assert!(works(&environment, "deployment/web", "deployment/api:8080"));
+}
+
+#[test]
 fn one_command_goes_back_to_the_boundary() {
     let environment = protected();
     environment.run_ok(TIGHTEN);

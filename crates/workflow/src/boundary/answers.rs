@@ -154,7 +154,7 @@ pub(crate) fn keep_answers(
 }
 
 /// Whether a boundary or an exception allows the peer of a workload's `rule` on its port.
-fn admits(member: &Resource, rule: &RuleEvidence) -> bool {
+pub(crate) fn admits(member: &Resource, rule: &RuleEvidence) -> bool {
     let RuleEvidence { peer, selector, protocol, port, .. } = rule.clone();
     let namespace = peer.namespace.as_ref().filter(|_| admits_by_namespace(member, &peer));
     if namespace.is_some_and(|name| has_namespace(member, name, protocol, port)) {

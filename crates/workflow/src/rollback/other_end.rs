@@ -1,4 +1,4 @@
-//! Undoes an `allow` at the other ends of its connections.
+//! Undoes an `allow` at the other ends of its connections, and behind a boundary.
 //!
 //! These may have changed since, or have got rules for other peers from the same command. So they
 //! lose single rules, and do not return to a revision.
@@ -12,6 +12,7 @@ use netenf_proposals::lifecycle::{
 };
 
 use super::{Restored, trusted_revisions};
+use crate::boundary::{admits, is_member};
 use crate::changes::Changes;
 use crate::message::Level;
 use crate::peer_selector::is_for;
@@ -50,17 +51,75 @@ pub(super) fn remove_rules<S: StoreView>(
         }
 
         let revisions = trusted_revisions(store, other, None)?;
-        for (position, step) in revisions.iter().enumerate() {
-            if step.verb == Verb::Allow && restored.allowed_at.contains(&step.time) {
-                let before = revisions[..position].last();
-                let current = changes.get(store, &key).unwrap_or(other);
-                if let Some(undone) = undo(current, (before, step), (first_end, &to_other), plan) {
-                    changes.set(store, undone);
-                }
+        for step in undone_steps(&revisions, restored) {
+            let current = changes.get(store, &key).unwrap_or(other);
+            if let Some(undone) = undo(current, step, (first_end, &to_other), plan) {
+                changes.set(store, undone);
             }
         }
     }
     Ok(())
+}
+
+/// If `restored` is part of a boundary, removes what it no longer admits from the proposals behind it,
+/// where the same `allow` has added that. Tightening would bring these rules into force.
+pub(super) fn remove_copies<S: StoreView>(
+    store: &S,
+    restored: &Restored<'_>,
+    changes: &mut Changes,
+    plan: &mut Plan,
+) -> Result<(), S::Error> {
+    let member = &restored.stored.object;
+    if restored.allowed_at.is_empty() || !is_member(member) {
+        return Ok(());
+    }
+
+    let is_lost = |rule: &RuleEvidence| admits(member, rule) && !admits(&restored.object, rule);
+    let namespace = member.key().namespace;
+    let proposals = store.objects_in(&namespace).filter(|object| {
+        object.as_proposal().is_some()
+            && object.direction() == member.direction()
+            && object.evidence().iter().any(is_lost)
+    });
+    for proposal in proposals {
+        let revisions = trusted_revisions(store, proposal, None)?;
+        for (before, step) in undone_steps(&revisions, restored) {
+            let current = changes.get(store, &proposal.key()).unwrap_or(proposal);
+            let mut added = added_rules(current, before.map(|own| &own.object), &step.object);
+            added.retain(|rule| is_lost(rule));
+            if let Some(undone) = without_rules(current, added, plan) {
+                changes.set(store, undone);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// The revisions of the `allow` commands that `restored` undoes, each after the one before it.
+fn undone_steps<'a>(
+    revisions: &'a [Revision],
+    restored: &Restored<'_>,
+) -> impl Iterator<Item = (Option<&'a Revision>, &'a Revision)> {
+    let steps = revisions.iter().enumerate();
+    let undone = steps
+        .filter(|(_, step)| step.verb == Verb::Allow && restored.allowed_at.contains(&step.time));
+    undone.map(|(position, step)| (revisions[..position].last(), step))
+}
+
+/// `object` without these rules; `None` if that changes nothing.
+fn without_rules<'a>(
+    object: &Resource,
+    rules: impl IntoIterator<Item = &'a RuleEvidence>,
+    plan: &mut Plan,
+) -> Option<Resource> {
+    let mut undone = object.clone();
+    for rule in rules.into_iter().map(RuleKey::of).collect::<BTreeSet<_>>() {
+        match lifecycle::refuse(&undone, &rule) {
+            Ok(without_rule) => undone = without_rule,
+            Err(refusal) => plan.warnings.push(Level::Warning.message(refusal.to_string())),
+        }
+    }
+    (undone != *object).then_some(undone)
 }
 
 /// `object` without the rules that `step` has added for `peer` on the ports of its `removed` rules;
@@ -77,17 +136,7 @@ fn undo(
     let counterparts =
         added.into_iter().filter(|rule| selects(rule, peer) && has_port(rule.protocol, rule.port));
 
-    let mut undone = object.clone();
-    for rule in counterparts.map(RuleKey::of).collect::<BTreeSet<_>>() {
-        match lifecycle::refuse(&undone, &rule) {
-            Ok(without_rule) => undone = without_rule,
-            Err(refusal) => plan.warnings.push(Level::Warning.message(refusal.to_string())),
-        }
-    }
-    if undone == *object {
-        return None;
-    }
-
+    let mut undone = without_rules(object, counterparts, plan)?;
     if let Some(Revision { object: before, is_by_reviewer: false, .. }) = before {
         let stays_allowed =
             |end: &PeerRef, protocol, port| !is_for(peer, end) || !has_port(protocol, port);
