@@ -32,7 +32,7 @@ enum Target {
 const TARGETS: [Target; 3] = [Target::Proposal, Target::Monitored, Target::Protected];
 
 /// Each name after `networkenforcer.kubewarden.io/`. One that ends with `-` is a prefix.
-const OUR_NAMES: [(&str, Allowed); 37] = [
+const OUR_NAMES: [(&str, Allowed); 38] = [
     ("acknowledge-", Allowed::Annotation(&[Target::Monitored, Target::Protected])),
     ("decisions", Allowed::Annotation(&TARGETS)),
     ("derived", Allowed::Label(&TARGETS)),
@@ -40,6 +40,7 @@ const OUR_NAMES: [(&str, Allowed); 37] = [
     ("kept-blocked", Allowed::Annotation(&TARGETS)),
     ("accept-", Allowed::Nowhere),
     ("accepted-kinds", Allowed::Nowhere),
+    ("agent-version", Allowed::Nowhere),
     ("application", Allowed::Nowhere),
     ("by-reviewer", Allowed::Nowhere),
     ("copy-of", Allowed::Nowhere),
