@@ -41,7 +41,7 @@ fn install(argo: &ArgoCd<'_>) {
     let values = json!({
         "telemetry": {"collectorStrategy": "none"},
         "learning": {"flushInterval": "1s"},
-        "nodeAgent": {"reportDrops": true, "args": ["--report-interval=1s", "--report-delay=2s"]},
+        "nodeAgent": {"args": ["--report-interval=1s", "--report-delay=2s"]},
         "controller": {"image": {"repository": "localhost/netenf-agent"}, "wnpStatusUpdateInterval": "1s", "provider": {"name": "node", "tls": {"mode": "insecure"}}},
     });
     argo.set_application(
