@@ -7,6 +7,7 @@ pub(crate) mod derivation;
 pub(crate) mod direct_flows;
 pub(crate) mod drops;
 pub(crate) mod endpoint_filter;
+pub(crate) mod enforcer;
 pub(crate) mod execution;
 mod flow_input;
 pub(crate) mod flow_server;

@@ -221,10 +221,7 @@ pub(super) const PAGES: &[Page] = &[
     Page {
         verb: "uninstall",
         flags: "yes dry-run",
-        examples: &[(
-            "Remove the agent; policies keep blocking, except after install --enforce",
-            "",
-        )],
+        examples: &[("Remove the agent; policies in protect mode keep blocking", "")],
     },
     Page {
         verb: "completion",
