@@ -426,8 +426,10 @@ fn the_end_of_a_trial_returns_a_tightened_namespace_to_its_boundary() {
         assert!(row["client"].as_str().unwrap().starts_with("partner/"), "{report}");
         user.run(&format!("allow {}", row["id"].as_str().unwrap()));
     }
-    user.run(&format!("{PROTECT_UNWATCHED} --revert-after 5s"));
+    user.expect(&format!("{PROTECT_UNWATCHED} --revert-after 5s"), 0, "blocking begins at");
     user.expect(inside, 1, "deployment-web-ingress");
+    let admitted = "get networkpolicy namespace-boundary-ingress -o jsonpath={.spec.ingress}";
+    shop.kubectl.wait("the trial blocks", |kubectl| kubectl.run(admitted).is_empty());
     shop.kubectl.wait("only the boundary is left", |_| natives() == "namespace-boundary-ingress");
     user.run(inside);
 }

@@ -100,7 +100,11 @@ fn time_to_wait(session: &Session, namespace: &str, wanted: Option<i64>) -> i64 
     let rules = session.objects_in(namespace).flat_map(Resource::evidence);
     let loaded_at = rules.filter_map(|rule| rule.effective_at.as_ref()).max();
     let loading = loaded_at.map_or(0, |time| time.0.as_second() - now);
-    let wanted = wanted.unwrap_or(LATE_FLOWS + loading.clamp(0, LOADING_TIME.as_secs()));
+    let starts =
+        session.objects_in(namespace).filter_map(|object| session.start_of_blocking(object));
+    let overlap = starts.max().map_or(0, |start| start.as_second() - now);
+    let wanted =
+        wanted.unwrap_or(LATE_FLOWS + loading.clamp(0, LOADING_TIME.as_secs()).max(overlap));
 
     let end = session.objects_in(namespace).filter_map(end_of_trial).min();
     end.map_or(wanted, |end| wanted.min(end.as_second() - now - TIME_TO_CONFIRM))
