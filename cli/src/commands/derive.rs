@@ -231,6 +231,12 @@ fn connect(global: &GlobalArgs, input: &DeriveArgs) -> Result<GlobalArgs, Comman
 // === impl Args ===
 
 impl Args {
+    /// Whether it reads a cluster, if only to find the network plugin.
+    pub(crate) fn may_use_cluster(&self) -> bool {
+        let looks_for_plugin = self.input.enforcer.is_none() && self.cluster_state.is_empty();
+        self.running || self.from_cluster || !self.input.has_source() || looks_for_plugin
+    }
+
     fn check_flags(&self, is_running: bool) -> Result<(), CommandError> {
         let is_not_printed =
             self.save || self.explain || self.against.is_some() || self.order_for.is_some();

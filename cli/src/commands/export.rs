@@ -147,12 +147,6 @@ struct File {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if let (Some(_), Some(name)) = (global.folder(), &global.kube.as_user) {
-        return Err(CommandError::usage(format!(
-            "{name:?} is not a form, and a folder has no users"
-        ))
-        .with_hint("write --form native or --form wnp"));
-    }
     if args.form != Form::Helm {
         form::check_release(&args.state.rendered)?;
     }

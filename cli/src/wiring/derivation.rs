@@ -35,7 +35,7 @@ pub(crate) struct DeriveArgs {
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
     #[arg(value_parser = plugin_parser())]
-    enforcer: Option<Plugin>,
+    pub(crate) enforcer: Option<Plugin>,
     /// What the policies protect; begin with application
     #[arg(long, value_enum, default_value_t = Scope::Workload, value_name = "SCOPE")]
     scope: Scope,
