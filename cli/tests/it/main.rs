@@ -70,6 +70,7 @@ mod promote;
 mod real_networks;
 mod recording;
 mod review;
+mod safe_defaults;
 mod small_inputs;
 mod specifications;
 mod status;

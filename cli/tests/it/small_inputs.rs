@@ -173,7 +173,7 @@ fn answers(
     "flows.jsonl",
     "bad.jsonl",
     "learn --input-file flows.jsonl --input-file bad.jsonl",
-    0
+    1
 )]
 #[case::strict(
     "flows.jsonl",

@@ -40,7 +40,8 @@ mod workload;
 pub use crate::coverage::RecordedTime;
 pub use crate::unchecked::Certainty;
 pub use blind_spots::{
-    LiveSource, check_unread, find_blind_spots, merge_restart_hints, restart_command,
+    LiveSource, UnreadableRecord, check_unread, find_blind_spots, merge_restart_hints,
+    restart_command,
 };
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;

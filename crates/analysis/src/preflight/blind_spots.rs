@@ -4,19 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_api::{Backend, Provenance};
+use netenf_api::{Backend, Provenance, WorkloadNetworkPolicy};
 use netenf_learn::{ClusterLookup as _, Timestamp, Workload};
 use netenf_objects::time::observation_time;
 use netenf_objects::{Index, OpenConnections};
-use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::{address_blocks, hidden_network, is_added_for_network};
+use netenf_proposals::lifecycle::{Resource, has_time_limit};
 use netenf_proposals::text::{Advice, port_name};
 
 use super::cluster::warning;
 use super::selectors::target;
 use super::window::format_duration;
-use super::{Check, CheckName, CheckResult, Outage, failure};
-use crate::coverage::Coverage;
+use super::{Check, CheckName, CheckResult, Outage, Requirements, failure};
+use crate::coverage::{Coverage, RecordedInput};
 
 /// The agent's source of flows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -29,6 +29,19 @@ pub struct LiveSource {
     pub unlisted_nodes: Option<Vec<String>>,
     /// What it does not deliver now.
     pub outage: Outage,
+    /// The last of its records that the agent could not read.
+    pub unreadable: Option<UnreadableRecord>,
+}
+
+/// A record of the agent's source that may have been a flow.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnreadableRecord {
+    /// When it arrived.
+    pub time: jiff::Timestamp,
+    /// Its age in seconds.
+    pub age: i64,
+    /// What is wrong with it; empty after a restart of the agent.
+    pub reason: String,
 }
 
 /// The checks of `object` that find something. `source` is `None` for recordings.
@@ -54,6 +67,8 @@ pub fn find_blind_spots(
     let pods = old_pods(index, object, coverage).filter(|pods| misses_open && !is_listed(pods));
     let checks = [
         source.and_then(silence),
+        source.and_then(|source| unreadable_record(source, object)),
+        unreadable_recordings(coverage),
         unwatched(coverage),
         lookups,
         pods,
@@ -68,6 +83,39 @@ pub fn check_unread(unread: &[String]) -> Option<Check> {
     let hint =
         Advice::from("correct them or save them again").or_accept(CheckName::Unread.as_str());
     Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+}
+
+fn unreadable_recordings(coverage: &Coverage) -> Option<Check> {
+    let details = coverage.unreadable.iter().filter_map(RecordedInput::describe_problem).collect();
+    let check =
+        warning(CheckName::Source, "recordings with flows that could not be read", details)?;
+    let hint = Advice::from(
+        "correct each recording and learn it again under the same name, or start over with learn --fresh",
+    );
+    let hint = hint.or_accept(CheckName::Source.as_str());
+    Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+}
+
+/// Fails until the source was readable for the default window. A trial depends only on its own time.
+fn unreadable_record(source: &LiveSource, object: &Resource) -> Option<Check> {
+    let window = Requirements::default().min_window;
+    let record = source.unreadable.as_ref().filter(|record| record.age < window)?;
+    let on_trial = object.as_policy().filter(|_| has_time_limit(object));
+    let start_of_trial = on_trial.and_then(WorkloadNetworkPolicy::in_force_since);
+    if start_of_trial.is_some_and(|start| record.time < start.0) {
+        return None;
+    }
+
+    let message = format!("the agent could not read flows of its source, last at {}", record.time);
+    let hint = Advice::from(format!(
+        "see why with kubectl describe flowsource -A; the check passes {} after the last such flow",
+        format_duration(window)
+    ));
+    let mut check = failure(CheckName::Source, message, hint.or_accept(CheckName::Source.as_str()));
+    if !record.reason.is_empty() {
+        check.details.push(record.reason.clone());
+    }
+    Some(check)
 }
 
 fn unwatched(coverage: &Coverage) -> Option<Check> {

@@ -1,0 +1,3 @@
+//! The shortest command is the safe one: a known fault stops it.
+
+mod folder;
