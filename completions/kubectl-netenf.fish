@@ -1252,7 +1252,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l acknowledged -d 'Also show acknowledged violations, with a STATE column'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording; exit with 3 if a violation may be missing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s w -l watch -d 'After the list, print each change; JSON is one document per line'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l watch-only -d 'Print each change, without the list'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l no-headers -d 'Print no column titles'
@@ -1903,6 +1903,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l open-cluster -d 'Upgrade although the node agents stop enforcing policies, which then block nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s y -l yes -d 'Use the certificates of Goldmane or Hubble Relay without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1944,6 +1945,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s y -l yes -d 'Do not ask for confirmation'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l open-cluster -d 'Uninstall although the policies that the node agents enforce then block nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s h -l help -d 'Print help (see more with \'--help\')'

@@ -1166,7 +1166,7 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
-'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording]' \
+'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording; exit with 3 if a violation may be missing]' \
 '-w[After the list, print each change; JSON is one document per line]' \
 '--watch[After the list, print each change; JSON is one document per line]' \
 '--watch-only[Print each change, without the list]' \
@@ -1809,6 +1809,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
 '--sockets[Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged]' \
+'--open-cluster[Upgrade although the node agents stop enforcing policies, which then block nothing]' \
 '-y[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -1858,6 +1859,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
+'--open-cluster[Uninstall although the policies that the node agents enforce then block nothing]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
