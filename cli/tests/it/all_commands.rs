@@ -373,9 +373,7 @@ fn an_invalid_file_allows_reading_and_prevents_writing() {
         assert_eq!((run.code, run.stdout.as_str()), (3, ""), "{verb}: {run}");
     }
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir sound");
-    for verb in
-        ["get", "get -o json", "diff", "diff --against-traffic", "diff --base sound", "status"]
-    {
+    for verb in ["get", "get -o json", "diff", "diff --base sound", "status"] {
         let run = environment.run(&format!("{verb} --dir policies"));
         let sound = environment.run(&format!("{verb} --dir sound"));
         assert_eq!(
@@ -498,7 +496,7 @@ fn prints_the_version_with_a_flag() {
 fn reports_an_unknown_namespace() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote statefulset/db -n shop --dir policies");
-    for command in ["diff", "get", "violations", "diff --against-traffic", "promote --all"] {
+    for command in ["diff", "get", "violations", "promote --all"] {
         let run = environment.run(&format!("{command} -n shopp --dir policies"));
         let note =
             "note: the folder has no proposals or policies in namespace shopp; did you mean shop?";

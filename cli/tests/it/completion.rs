@@ -56,7 +56,7 @@ fn completes_for_kubectl() {
     derive	Derive policies from manifests, before there is any traffic
     apply	Apply manifests with their derived policies, policies first
     get	List proposals and policies
-    diff	Show what promoting would allow, or what protecting would have denied
+    diff	Show what promoting would allow, or what a draft would deny
     review	Decide on connections, and take namespaces to protect mode, in a terminal
     allow	Allow a connection that is blocked, or would be blocked in protect mode
     ignore	Set a proposal aside, so that it is only promoted by name

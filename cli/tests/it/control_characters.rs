@@ -48,7 +48,6 @@ fn escapes_control_characters_in_all_output() {
             "diff --dir policies -o json",
             "diff --dir policies -o markdown",
             "diff --dir policies -o yaml",
-            "diff --against-traffic --dir policies",
             "promote --all --protect --dry-run --dir policies",
             "export --assume-protect --dir policies",
             "history --dir policies -o json",

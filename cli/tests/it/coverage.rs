@@ -114,9 +114,7 @@ fn a_silent_node_fails_the_preflight_until_it_reports(
     learn_minutes(&environment, 0..10, last_report);
     let silent = "statefulset-api-ingress: its pods on the node n2, which sends no flows";
     assert_eq!(unwatched(&environment).concat(), if is_silent { silent } else { "" });
-    for verb in
-        ["audit", "map --output-file -", "diff --against-traffic", "diff --draft policy.yaml"]
-    {
+    for verb in ["audit", "map --output-file -", "diff --draft policy.yaml"] {
         let run =
             environment.run(&format!("{verb} -n shop --cluster-state objects.yaml --dir policies"));
         let words = run.to_string().split_whitespace().collect::<Vec<_>>().join(" ");

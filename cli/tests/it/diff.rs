@@ -18,7 +18,7 @@ fn shows_what_a_proposal_allows() {
     ? uncovered <- node/n2  8080/TCP  4 times  last 8h ago  never answered  [c439ee66b]
         the server never answered; if it should, allow all nodes: kubectl netenf allow c439ee66b -n shop --dir policies
     ");
-    insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @r"
     exit 1
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
@@ -26,8 +26,8 @@ fn shows_what_a_proposal_allows() {
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/TCP | not seen  infrastructure |
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/UDP | 10 times  last 5h ago  infrastructure |
     | shop/deployment-web-egress | + allow | shop/deployment/api | 8080/TCP | 40 times  last 3h ago |
-    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8 times  last 5h ago  external  [c7e1eb683] |
-    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1 time  last 15h ago  never answered  [cc51c3553] |
+    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8 times  last 5h ago  external  \[c7e1eb683\] |
+    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1 time  last 15h ago  never answered  \[cc51c3553\] |
     ");
 }
 
@@ -112,7 +112,7 @@ fn yaml_is_a_unified_diff() {
 #[test]
 fn exits_with_0_without_differences() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o markdown"), @"
+    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o markdown"), @r"
     exit 0
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
@@ -169,52 +169,6 @@ fn shows_a_changed_mode() {
       allow        <- shop/deployment/api  5432/TCP  40 times  last 3h ago
       kept-blocked <- shop/deployment/web  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
     ~ state           monitor to protect
-    ");
-}
-
-#[test]
-fn against_traffic_lists_connections_that_would_be_denied() {
-    let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies"), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic statefulset/db --dir policies"), @"
-    exit 0
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 126
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o markdown"), @"
-    exit 1
-    ----- stdout -----
-    | Policy | From | To | Port | Count | Reason | Uncovered |
-    |---|---|---|---|---|---|---|
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.7) | 443/TCP | 3 | no-rule | c7e1eb683 |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.8) | 443/TCP | 2 | no-rule | c7e1eb683 |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.9) | 443/TCP | 3 | no-rule | c7e1eb683 |
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o yaml"), @"
-    exit 2
-    ----- stderr -----
-    error: --against-traffic has no -o yaml
-    hint: use -o text, markdown or json
-    ");
-    let json = environment.run("diff --against-traffic --dir policies -o json");
-    let value: serde_json::Value = serde_json::from_str(&json.stdout).unwrap();
-    assert_eq!((json.code, &value["denied"]), (1, &serde_json::json!(8)));
-    environment.write("empty/.keep", "");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir empty"), @"
-    exit 3
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 0
-    ----- stderr -----
-    error: nothing was checked: no proposal or policy is selected
-    hint: list all objects with kubectl netenf get -A --dir empty
     ");
 }
 
@@ -283,13 +237,13 @@ fn connectivity_compares_protecting_policies_with_all() {
     ~ nodes(n1,n2) -> shop/statefulset/db                       everything to everything (some pods, such as those on the same node)
     - world(0.0.0.0/0) -> shop/statefulset/db                   everything
     ");
-    insta::assert_snapshot!(diff("sts/db -n shop -o markdown"), @"
+    insta::assert_snapshot!(diff("sts/db -n shop -o markdown"), @r"
     exit 1
     ----- stdout -----
     | | From | To | Ports |
     |---|---|---|---|
     | - | monitoring/statefulset/prometheus | shop/statefulset/db | everything |
-    | ~ | shop/deployment/api | shop/statefulset/db | everything to 5432/TCP |
+    | \~ | shop/deployment/api | shop/statefulset/db | everything to 5432/TCP |
     | - | shop/deployment/web | shop/statefulset/db | everything |
     | - | shop/statefulset/db | shop/deployment/api | everything |
     | - | shop/statefulset/db | shop/deployment/web | everything |
@@ -383,9 +337,9 @@ fn connectivity_compares_two_folders() {
     ");
 }
 
-/// A cluster-wide rule decides before the proposal: Accept allows more, Deny allows less.
+/// A cluster-wide rule decides before the proposal, and can allow more.
 #[test]
-fn against_traffic_applies_cluster_wide_policies() {
+fn the_preflight_applies_cluster_wide_policies() {
     let environment = Environment::with_proposals();
     let policy = |action: &str, port: u16| {
         format!(
@@ -395,34 +349,6 @@ fn against_traffic_applies_cluster_wide_policies() {
         )
     };
     environment.write("accept.yaml", policy("Accept", 443));
-    environment.write("deny.yaml", policy("Deny", 443));
-    let diff = |words: &str| {
-        environment
-            .run(&format!("diff deployment/web -n shop --against-traffic --dir policies {words}"))
-    };
-    insta::assert_snapshot!(diff(""), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
-    insta::assert_snapshot!(diff("--cluster-state accept.yaml"), @"
-    exit 0
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 126
-    ");
-    insta::assert_snapshot!(diff("--cluster-state deny.yaml"), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON                                 UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
     insta::assert_snapshot!(environment.run(
         "promote deployment/web -n shop --direction egress --protect --all-checks --dry-run --dir policies --cluster-state accept.yaml"
     ), @"
@@ -445,27 +371,6 @@ fn against_traffic_applies_cluster_wide_policies() {
 /// A policy in monitor mode that allows no egress of `web`.
 const DENY_ALL_EGRESS: &str = "apiVersion: networkenforcer.kubewarden.io/v1alpha1\nkind: WorkloadNetworkPolicy\nmetadata: {name: deployment-web-egress, namespace: shop}\nspec: {backend: kubernetes, mode: monitor, kubernetes: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress]}}\n";
 
-#[test]
-fn against_traffic_ignores_proposals_that_have_a_policy() {
-    let environment = Environment::with_proposals();
-    environment.write("policies/shop/deployment-web-egress.policy.yaml", DENY_ALL_EGRESS);
-    let diff =
-        environment.run("diff deployment-web-egress -n shop --against-traffic --dir policies");
-    insta::assert_snapshot!(diff, @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT       COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   kube-system/deployment/coredns          53/UDP     10      no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   shop/deployment/api                     8080/TCP   40      no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP    3       no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP    2       no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP    3       no-rule   <none>
-    recorded connections that would be denied: 58 of 126
-    ----- stderr -----
-    ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff -n shop --dir policies
-    ");
-}
-
 /// Protecting replaces the NetworkPolicy that a policy owns; another one stays in force.
 #[test]
 fn ignores_only_network_policies_that_the_agent_created() {
@@ -486,18 +391,14 @@ fn ignores_only_network_policies_that_the_agent_created() {
         let promote =
             environment.run(&format!("promote {of} {state} --protect --all-checks --dry-run"));
         let check = promote.stdout.lines().find(|line| line.contains("would be denied")).unwrap();
-        let diff = environment.run(&format!("diff {of} {state} --against-traffic"));
-        let last = diff.stdout.lines().last().unwrap();
-        format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
+        format!("{check}\n{}", promote.stderr.lines().next().unwrap())
     };
     insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58          FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
-    recorded connections that would be denied: 58 of 126
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58          FAIL  (allow them, or accept with --accept traffic)
     error: not promoted: 4 checks failed (deployment-web-egress)
     ");
     insta::assert_snapshot!(traffic("foreign.yaml"), @"
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0           pass
-    recorded connections that would be denied: 0 of 126
     warning: NetworkPolicy shop/deployment-web-egress: conflicts with the WorkloadNetworkPolicy of the same name, which does not control it: delete it or rename one of them
     ");
 }

@@ -159,22 +159,6 @@ fn keeps_showing_accepted_items() {
 }
 
 #[test]
-fn preflight_and_diff_report_the_same_count() {
-    let environment = Environment::with_proposals();
-    for name in ["deployment-web-egress", "statefulset-db-ingress", "statefulset-prometheus-egress"]
-    {
-        let preflight = environment
-            .run(&format!("promote {name} --protect --all-checks --dry-run --dir policies"));
-        let diff = environment.run(&format!("diff --against-traffic {name} --dir policies"));
-        let number = |run: &crate::environment::Run| {
-            let text = run.stdout.split("would be denied: ").nth(1).unwrap().to_owned();
-            text.chars().take_while(char::is_ascii_digit).collect::<String>()
-        };
-        assert_eq!(number(&preflight), number(&diff), "{preflight}{diff}");
-    }
-}
-
-#[test]
 fn json_has_the_preflight() {
     let environment = Environment::with_proposals();
     insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --dry-run -o json --dir policies"), @r#"
@@ -522,7 +506,7 @@ fn selectors_must_match_the_present_pods() {
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
     PREFLIGHT  statefulset-web-egress  1 new rule in the last 1h of recorded traffic   accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1    FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress --cluster-state shared.yaml -n shop --dir policies lists them; accept with --accept traffic)
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1    FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; allow them, or accept with --accept traffic)
       - shop/worker -> shop/cache 6379/TCP, 1 time
     PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
@@ -729,20 +713,10 @@ fn an_acknowledged_violation_is_accepted() {
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
     let list = environment.run_ok("violations --dir policies -o json");
     let list: Value = serde_json::from_str(&list).unwrap();
-    let mut known = Vec::new();
     for item in list["items"].as_array().unwrap() {
         let id = item["id"].as_str().unwrap();
-        known.push(id);
         environment.run_ok(&format!("ack {id} --reason known --dir policies"));
     }
-    let run = environment.run("diff --against-traffic --dir policies -o json");
-    let denied: Value = serde_json::from_str(&run.stdout).unwrap();
-    let denied = denied["items"].as_array().unwrap();
-    let accepted = denied.iter().filter(|item| item["accepted"] == true);
-    let mut accepted: Vec<&str> = accepted.map(|item| item["id"].as_str().unwrap()).collect();
-    accepted.sort_unstable();
-    known.sort_unstable();
-    assert_eq!(accepted, known);
     let run = environment.run("promote --all --protect --accept window,new-rules,dns --deny-uncovered all --deny-all --dir policies --dry-run");
     assert!(!run.stdout.contains("FAIL"), "{run}");
     assert!(run.stdout.contains("would be denied"), "{run}");

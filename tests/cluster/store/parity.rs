@@ -6,11 +6,10 @@ use super::user::User;
 use crate::kubectl::Kubectl;
 use crate::{plane, repository};
 
-const READING: [&str; 9] = [
+const READING: [&str; 8] = [
     "get -A -o wide",
     "get deployment/web sts/db -o name",
     "diff",
-    "diff --against-traffic STATE -o markdown",
     "violations --acknowledged -o wide",
     "export --assume-protect",
     "export --as wnp",

@@ -115,13 +115,7 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     let hint = if open.iter().all(|(_, item)| item.is_some()) {
         "allow what is listed as uncovered, or keep it blocked".into()
     } else {
-        let key = input.object.key();
-        let command = Subcommand::Diff
-            .with(["--against-traffic", &key.name])
-            .with(input.cluster_state.iter().flat_map(|path| ["--cluster-state", path]))
-            .with(input.other_flags)
-            .in_namespace(&key.namespace);
-        advice![command, " lists them; accept with --accept traffic"]
+        advice!["allow them, or accept with --accept traffic"]
     };
     let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
     let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
