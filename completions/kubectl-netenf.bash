@@ -1108,7 +1108,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__apply)
-            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --direction --internet --default-deny --accept --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1163,7 +1163,11 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --scope)
-                    COMPREPLY=($(compgen -W "workload application" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "application workload" -- "${cur}"))
+                    return 0
+                    ;;
+                --direction)
+                    COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
                 --internet)
@@ -1172,6 +1176,10 @@ _kubectl__netenf() {
                     ;;
                 --default-deny)
                     COMPREPLY=($(compgen -W "both ingress egress none" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "unread unrendered isolated uncovered blocked open running replaced secrets" -- "${cur}"))
                     return 0
                     ;;
                 --unknown-clients)
@@ -1220,10 +1228,6 @@ _kubectl__netenf() {
                     ;;
                 --form)
                     COMPREPLY=($(compgen -W "native protect" -- "${cur}"))
-                    return 0
-                    ;;
-                --accept)
-                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered secrets blocked" -- "${cur}"))
                     return 0
                     ;;
                 --settle)
@@ -2818,7 +2822,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__derive)
-            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --direction --internet --default-deny --accept --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --form --order-for --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2873,7 +2877,11 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --scope)
-                    COMPREPLY=($(compgen -W "workload application" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "application workload" -- "${cur}"))
+                    return 0
+                    ;;
+                --direction)
+                    COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
                 --internet)
@@ -2882,6 +2890,10 @@ _kubectl__netenf() {
                     ;;
                 --default-deny)
                     COMPREPLY=($(compgen -W "both ingress egress none" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "unread unrendered isolated uncovered blocked open running replaced secrets" -- "${cur}"))
                     return 0
                     ;;
                 --unknown-clients)
@@ -2932,16 +2944,8 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --against)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --fail-on)
-                    COMPREPLY=($(compgen -W "any blocked" -- "${cur}"))
-                    return 0
-                    ;;
                 --form)
-                    COMPREPLY=($(compgen -W "native monitor protect proposal intent compact helm" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "compact native monitor protect proposal intent helm" -- "${cur}"))
                     return 0
                     ;;
                 --order-for)
@@ -3143,7 +3147,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__diff)
-            opts="-l -k -o -n -A -s -v -h --selector --direction --base --against-traffic --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -k -o -n -A -s -v -h --selector --direction --base --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -68,7 +68,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "learn
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what a draft would deny'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Decide on connections, and take namespaces to protect mode, in a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
@@ -129,7 +129,7 @@ gke\t'GKE: network policy log'
 aws\t'EKS: log of the network policy agent'
 envoy\t'Istio sidecars: access log of Envoy'
 plain\t'Any other source, as JSON Lines or CSV'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted, and with 3 if a policy or a change cannot be evaluated' -r -f -a "low\t''
 medium\t''
 high\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)' -r -F
@@ -177,7 +177,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l from-cluster -d 'Lay the files over the objects of the kubeconfig\'s cluster, which show the pods that they lack'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones and the rules that no manifest declares'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -385,13 +385,24 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
-application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l scope -d 'What the policies protect' -r -f -a "application\t'The boundary of each release, kustomization or namespace; the inside stays open'
+workload\t'Each workload, with only its declared connections'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l direction -d 'What is closed; by default ingress, and with --scope workload both directions' -r -f -a "ingress\t'Only ingress'
+egress\t'Egress too'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internet -d 'With --direction egress, who may reach the internet: [KIND/]NAME, all or none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'With --scope workload, the directions that are denied for all pods; by default both' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept -d 'Go on although these checks find gaps' -r -f -a "unread\t'A document cannot be read, or you may not list some objects of the cluster'
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
+isolated\t'Pods get no rules, and would be blocked'
+uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
+blocked\t'The derived policies deny a connection that they were written for'
+open\t'Another policy allows what the derived ones deny'
+running\t'With apply: workloads that run already get their first policies'
+replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
+secrets\t'With apply: the chart generates new values for Secrets that exist'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
@@ -406,21 +417,18 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internal-clients -d 'Who may use internal load balancers' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster-state -d 'File or folder with the cluster\'s objects, which show its DNS, API server and other Services (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l against -d 'Compare the connections with the policies in a file or folder, or in the cluster' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l fail-on -d 'With --against, the differences for which the exit code is 1' -r -f -a "any\t'Declared connections that are blocked, and allowed ones that are not declared'
-blocked\t'Only declared connections that are blocked'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print; by default compact, and native with -o json or --order-for' -r -f -a "compact\t'NetworkPolicy or CiliumNetworkPolicy, short and with comments'
+native\t'The same objects, one for each workload and direction'
 monitor\t'WorkloadNetworkPolicy in monitor mode, which the agent evaluates'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces'
 proposal\t'WorkloadNetworkPolicyProposal, with evidence'
 intent\t'NetworkIntent to complete, with the unknown peers and the hints'
-compact\t'The native objects, short and with comments, for a review'
 helm\t'The compact form as a template for the application\'s chart'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l order-for -d 'Annotate the objects so that this tool applies them before workloads and hooks' -r -f -a "argo-cd\t'Sync waves, and copies for PreSync hooks'
 helm\t'Copies for pre-install and pre-upgrade hooks, also in Flux'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s o -l output -d 'Output: yaml or json for objects, json for --explain and --against' -r -f -a "yaml\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s o -l output -d 'Output: yaml or json for objects, json for --explain' -r -f -a "yaml\t''
 json\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
@@ -464,7 +472,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l from-cluster -d 'Read those objects from the cluster; this is the default if nothing else shows the enforcer'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l save -d 'Store proposals in the cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l explain -d 'Print each connection with its evidence, and all findings, instead of objects'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l strict -d 'Print and store nothing, and exit with 3, if a document cannot be read'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -491,13 +498,24 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
-application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scope -d 'What the policies protect' -r -f -a "application\t'The boundary of each release, kustomization or namespace; the inside stays open'
+workload\t'Each workload, with only its declared connections'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l direction -d 'What is closed; by default ingress, and with --scope workload both directions' -r -f -a "ingress\t'Only ingress'
+egress\t'Egress too'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internet -d 'With --direction egress, who may reach the internet: [KIND/]NAME, all or none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'With --scope workload, the directions that are denied for all pods; by default both' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Go on although these checks find gaps' -r -f -a "unread\t'A document cannot be read, or you may not list some objects of the cluster'
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
+isolated\t'Pods get no rules, and would be blocked'
+uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
+blocked\t'The derived policies deny a connection that they were written for'
+open\t'Another policy allows what the derived ones deny'
+running\t'With apply: workloads that run already get their first policies'
+replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
+secrets\t'With apply: the chart generates new values for Secrets that exist'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
@@ -511,15 +529,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internal-clients -d 'Who may use internal load balancers' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium, with Istio\'s agent and without any, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native, and protect with --scope workload if the agent enforces NetworkPolicies' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
-replaced\t'A policy of the same name has rules that the derived one lacks'
-isolated\t'Default-deny blocks pods that get no rules'
-uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
-unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
-secrets\t'The chart generates new values for Secrets that exist'
-blocked\t'The derived policies deny a connection that they were written for'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -705,7 +716,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l d
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l against-traffic -d 'List recorded connections that the selected objects would deny if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with --base in the two folders'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
@@ -2218,7 +2228,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what a draft would deny'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Decide on connections, and take namespaces to protect mode, in a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'

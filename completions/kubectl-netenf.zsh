@@ -89,7 +89,7 @@ gke\:"GKE\: network policy log"
 aws\:"EKS\: log of the network policy agent"
 envoy\:"Istio sidecars\: access log of Envoy"
 plain\:"Any other source, as JSON Lines or CSV"))' \
-'--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
+'--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted, and with 3 if a policy or a change cannot be evaluated]:SEVERITY:(low medium high)' \
 '*--base=[What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)]:PLACE:_files' \
 '--unused-for=[Recorded time after which a rule that was used before is reported as unused]:TIME:_default' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -133,7 +133,7 @@ never\:"Never"))' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '(--cluster-state)--from-cluster[Lay the files over the objects of the kubeconfig'\''s cluster, which show the pods that they lack]' \
-'--all[List every finding by itself, also the low ones]' \
+'--all[List every finding by itself, also the low ones and the rules that no manifest declares]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -323,13 +323,24 @@ _arguments "${_arguments_options[@]}" : \
 '*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
-'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
-application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
-'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
-'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+'--scope=[What the policies protect]:SCOPE:((application\:"The boundary of each release, kustomization or namespace; the inside stays open"
+workload\:"Each workload, with only its declared connections"))' \
+'--direction=[What is closed; by default ingress, and with --scope workload both directions]:DIRECTION:((ingress\:"Only ingress"
+egress\:"Egress too"))' \
+'*--internet=[With --direction egress, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
+'(--direction)--default-deny=[With --scope workload, the directions that are denied for all pods; by default both]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
+'*--accept=[Go on although these checks find gaps]:CHECKS:((unread\:"A document cannot be read, or you may not list some objects of the cluster"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
+isolated\:"Pods get no rules, and would be blocked"
+uncovered\:"A declared or guessed connection has no rule, or its client or server is unknown"
+blocked\:"The derived policies deny a connection that they were written for"
+open\:"Another policy allows what the derived ones deny"
+running\:"With apply\: workloads that run already get their first policies"
+replaced\:"With apply\: a policy of the same name has rules that the derived one lacks"
+secrets\:"With apply\: the chart generates new values for Secrets that exist"))' \
 '--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
@@ -344,22 +355,19 @@ cluster\:"All pods"))' \
 '*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, which show its DNS, API server and other Services (repeatable)]:PLACE:_files' \
-'--against=[Compare the connections with the policies in a file or folder, or in the cluster]:PLACE|cluster:_files' \
-'--fail-on=[With --against, the differences for which the exit code is 1]:WHAT:((any\:"Declared connections that are blocked, and allowed ones that are not declared"
-blocked\:"Only declared connections that are blocked"))' \
-'--form=[Kind of objects to print]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces"
+'--form=[Kind of objects to print; by default compact, and native with -o json or --order-for]:FORM:((compact\:"NetworkPolicy or CiliumNetworkPolicy, short and with comments"
+native\:"The same objects, one for each workload and direction"
 monitor\:"WorkloadNetworkPolicy in monitor mode, which the agent evaluates"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces"
 proposal\:"WorkloadNetworkPolicyProposal, with evidence"
 intent\:"NetworkIntent to complete, with the unknown peers and the hints"
-compact\:"The native objects, short and with comments, for a review"
 helm\:"The compact form as a template for the application'\''s chart"))' \
-'(--against --explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
+'(--explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
 helm\:"Copies for pre-install and pre-upgrade hooks, also in Flux"))' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
-'-o+[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
-'--output=[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
+'-o+[Output\: yaml or json for objects, json for --explain]:FORMAT:(yaml json)' \
+'--output=[Output\: yaml or json for objects, json for --explain]:FORMAT:(yaml json)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -400,9 +408,8 @@ never\:"Never"))' \
 '(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
 '--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
 '(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
-'(--against --cluster-state)--save[Store proposals in the cluster]' \
-'(--against)--explain[Print each connection with its evidence, and all findings, instead of objects]' \
-'--strict[Print and store nothing, and exit with 3, if a document cannot be read]' \
+'(--cluster-state)--save[Store proposals in the cluster]' \
+'--explain[Print each connection with its evidence, and all findings, instead of objects]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -424,13 +431,24 @@ _arguments "${_arguments_options[@]}" : \
 '*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
-'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
-application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
-'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
-'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+'--scope=[What the policies protect]:SCOPE:((application\:"The boundary of each release, kustomization or namespace; the inside stays open"
+workload\:"Each workload, with only its declared connections"))' \
+'--direction=[What is closed; by default ingress, and with --scope workload both directions]:DIRECTION:((ingress\:"Only ingress"
+egress\:"Egress too"))' \
+'*--internet=[With --direction egress, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
+'(--direction)--default-deny=[With --scope workload, the directions that are denied for all pods; by default both]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
+'*--accept=[Go on although these checks find gaps]:CHECKS:((unread\:"A document cannot be read, or you may not list some objects of the cluster"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
+isolated\:"Pods get no rules, and would be blocked"
+uncovered\:"A declared or guessed connection has no rule, or its client or server is unknown"
+blocked\:"The derived policies deny a connection that they were written for"
+open\:"Another policy allows what the derived ones deny"
+running\:"With apply\: workloads that run already get their first policies"
+replaced\:"With apply\: a policy of the same name has rules that the derived one lacks"
+secrets\:"With apply\: the chart generates new values for Secrets that exist"))' \
 '--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
@@ -444,15 +462,8 @@ cluster\:"All pods"))' \
 '*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
 '*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
-'--form=[Kind of policies; by default native for Cilium, with Istio'\''s agent and without any, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
+'--form=[Kind of policies; by default native, and protect with --scope workload if the agent enforces NetworkPolicies]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"))' \
-'*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
-replaced\:"A policy of the same name has rules that the derived one lacks"
-isolated\:"Default-deny blocks pods that get no rules"
-uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
-unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
-secrets\:"The chart generates new values for Secrets that exist"
-blocked\:"The derived policies deny a connection that they were written for"))' \
 '--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -627,7 +638,6 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
 '(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with --base in the two folders]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
@@ -2365,7 +2375,7 @@ _kubectl-netenf_commands() {
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
-'diff:Show what promoting would allow, or what protecting would have denied' \
+'diff:Show what promoting would allow, or what a draft would deny' \
 'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
@@ -2486,7 +2496,7 @@ _kubectl-netenf__subcmd__help_commands() {
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
-'diff:Show what promoting would allow, or what protecting would have denied' \
+'diff:Show what promoting would allow, or what a draft would deny' \
 'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \

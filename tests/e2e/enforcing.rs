@@ -58,7 +58,9 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
     user.allow_one_name();
 
     user.kubectl("create namespace applied").unwrap();
-    let apply = format!("apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --form native");
+    let apply = format!(
+        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scope workload --form native"
+    );
     Background::start(user.plugin(&apply)).ends(0, &["for node", "have put the policies in force"]);
     assert!(
         user.kubectl("get networkpolicies -n=applied -o=yaml").unwrap().contains(overlay::CACHE)

@@ -41,8 +41,6 @@ fn prepare(learned: &Environment, command: &str) -> Environment {
         "check" => environment
             .write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/deploy/api:8080'}]"),
         "audit" => environment.write("../main/manifests/policy.yaml", POLICY),
-        "derive" => environment
-            .write("../main/policies/api.yaml", include_str!("../../../docs/demo/deploy/api.yaml")),
         "demote" => {
             environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept new-rules -n shop --dir policies");
         }

@@ -289,8 +289,9 @@ fn derive_writes_the_same_rules(#[values("proposal", "monitor")] form: &str) {
     });
     environment.write("web.json", deployment.to_string());
     for (enforcer, has_rule) in [("cilium", true), ("node", true), ("calico", false)] {
-        let objects =
-            environment.run(&format!("derive -f web.json --enforcer {enforcer} --form {form}"));
+        let objects = environment.run(&format!(
+            "derive -f web.json --enforcer {enforcer} --scope workload --form {form}"
+        ));
         assert_eq!(
             objects.stdout.contains("domainName: api.example.com"),
             has_rule,

@@ -176,12 +176,9 @@ fn the_commands_that_derive_suggests_work(
     let refused = environment.run(&format!("derive -f manifests {flags}"));
     assert_eq!((refused.code, &*refused.stdout), (1, ""));
 
-    let narrow = suggested(&refused.stderr);
-    assert!(narrow.stdout.contains("name: default-deny"), "{narrow}");
-
-    let boundary = suggested(&narrow.stderr);
-    assert_eq!(boundary.code, 0, "{boundary}");
-    assert!(boundary.stderr.contains("the inside is open"), "{boundary}");
+    let derived = suggested(&refused.stderr);
+    assert_eq!(derived.code, 0, "{derived}");
+    assert_eq!(derived.stdout.contains("name: default-deny"), flags.contains("workload"));
 }
 
 #[test]

@@ -138,9 +138,9 @@ fn more_of_the_same_traffic_changes_no_file() {
 }
 
 #[rstest]
-#[case::network_policy("network_policy", "--enforcer calico")]
-#[case::cilium("cilium", "--enforcer cilium")]
-#[case::application("application", "--enforcer calico --scope application")]
+#[case::network_policy("network_policy", "--enforcer calico --scope workload")]
+#[case::cilium("cilium", "--enforcer cilium --scope workload")]
+#[case::application("application", "--enforcer calico --direction egress")]
 fn derived_rules_name_their_settings(#[case] name: &str, #[case] flags: &str) {
     let text = Environment::new().run_ok(&format!("derive -f manifests --form compact {flags}"));
     insta::assert_snapshot!(format!("derived_{name}"), text);
@@ -206,8 +206,8 @@ fn changing_from_the_native_form_lists_what_to_delete() {
 #[test]
 fn derived_objects_in_the_cluster_are_listed_unless_their_names_stay() {
     let environment = Environment::new();
-    let derive = "derive -f manifests --enforcer calico --default-deny ingress";
-    environment.write("applied.yaml", environment.run_ok(derive));
+    let derive = "derive -f manifests --enforcer calico --scope workload --direction ingress";
+    environment.write("applied.yaml", environment.run_ok(&format!("{derive} --form native")));
 
     let run = environment.run(&format!("{derive} --form compact --cluster-state applied.yaml"));
     assert_eq!(

@@ -101,6 +101,8 @@ fn a_removed_flag_is_a_usage_error_and_changes_nothing() {
         ("derive -f state.yaml", "--order-for flux"),
         ("status", "--check"),
         ("check --all", "--dry-run"),
+        ("derive -f state.yaml", "--against policies"),
+        ("diff", "--against-traffic"),
         ("diff", "-f policies"),
         ("diff", "--filename state.yaml"),
         ("diff", "--output md"),

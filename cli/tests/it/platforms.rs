@@ -154,9 +154,12 @@ fn derived_policies_work_there(
     platform
         .environment
         .write("app.yaml", platform.environment.read("app.yaml").replace("image: web,", declared));
-    platform
-        .environment
-        .write("derived.yaml", platform.run_ok(&format!("derive -f app.yaml --scope {scope}")));
+    platform.environment.write(
+        "derived.yaml",
+        platform.run_ok(&format!(
+            "derive -f app.yaml --scope {scope} --direction egress --accept uncovered"
+        )),
+    );
     platform.expect(&format!("{connection} -f derived.yaml"), "allowed");
     platform.expect("deploy/api 192.0.2.1:443 -f derived.yaml", "denied");
 }

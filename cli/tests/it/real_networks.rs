@@ -69,7 +69,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 )]
 #[case::pods_of_a_deployment(
     "calico",
-    "derive -f state.gz",
+    "derive -f state.gz --scope workload --form proposal",
     "deployment-api-egress",
     "no known workload reads"
 )]

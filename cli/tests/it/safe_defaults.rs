@@ -1,3 +1,4 @@
 //! The shortest command is the safe one: a known fault stops it.
 
 mod folder;
+mod manifests;

@@ -186,7 +186,7 @@ fn answers(
     "state.yaml",
     "manifests/bad.yaml",
     "derive -f manifests --enforcer other",
-    1
+    3
 )]
 #[case::repository("state.yaml", "manifests/bad.yaml", "audit -f manifests --fail-on high", 3)]
 #[case::policy_folder("state.yaml", "manifests/bad.yaml", "get --dir manifests", 0)]

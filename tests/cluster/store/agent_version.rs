@@ -58,7 +58,7 @@ fn only_reading_and_the_way_back_work_with_an_older_agent(#[case] sign: Sign, #[
         "ignore other",
         "relearn --all --yes",
         &format!("derive {manifests} --save"),
-        &format!("apply {manifests} --form protect --accept isolated"),
+        &format!("apply {manifests} --scope workload --form protect --accept unread,isolated"),
     ] {
         user.expect(words, 3, cause);
     }

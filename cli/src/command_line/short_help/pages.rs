@@ -41,8 +41,8 @@ pub(super) const PAGES: &[Page] = &[
         verb: "derive",
         flags: "namespace filename scope explain save",
         examples: &[
-            ("Print policies for the workloads that run in a namespace", "-n shop"),
-            ("Store them as proposals, to review and monitor", "-n shop --save"),
+            ("Print a boundary for the workloads that run in a namespace", "-n shop"),
+            ("Store their connections as proposals, to review and monitor", "-n shop --save"),
         ],
     },
     Page {
@@ -50,7 +50,7 @@ pub(super) const PAGES: &[Page] = &[
         flags: "filename kustomize scope dry-run",
         examples: &[
             ("Show what would be applied, and in which order", "-f manifests --dry-run"),
-            ("Install an application behind default-deny", "-f manifests"),
+            ("Install an application behind its boundary", "-f manifests"),
         ],
     },
     Page {
@@ -63,7 +63,7 @@ pub(super) const PAGES: &[Page] = &[
     },
     Page {
         verb: "diff",
-        flags: "namespace against-traffic draft",
+        flags: "namespace base draft",
         examples: &[
             ("Show the connections that promoting a namespace would allow", "namespace/shop"),
             (

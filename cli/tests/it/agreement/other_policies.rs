@@ -425,7 +425,7 @@ fn a_client_without_pods_uses_the_family_of_the_service(
             "spec": {"selector": "app == 'api'", "ingress": [{"action": "Allow", "source": {"nets": [block]}}]},
         }).to_string());
     }
-    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [right; 4]);
+    assert_eq!([case.check(), case.map(""), case.draft("")], [right; 3]);
 }
 
 fn without_client_pod(objects: impl AsRef<str>) -> String {

@@ -10,7 +10,8 @@ use super::{documents, protected, with_names, with_strange_texts, write_policy};
 use crate::environment::Environment;
 
 const TEMPLATE: &str = "notes/templates/network-policies.yaml";
-const DERIVE: &str = "derive --enforcer calico --cluster-state platform.yaml";
+const DERIVE: &str =
+    "derive --enforcer calico --scope workload --accept uncovered --cluster-state platform.yaml";
 
 fn helm(environment: &Environment, words: &str) -> String {
     let mut command = Command::new(peer_program("helm"));
@@ -51,8 +52,10 @@ fn another_release_gets_exactly_its_declared_connections() {
     helm(&environment, "lint --strict notes");
 
     environment.write("prod.yaml", helm(&environment, "template prod notes -n live"));
-    let run = environment.run(&format!("{DERIVE} -n live -f prod.yaml --against prod.yaml"));
-    assert_eq!((run.code, run.stdout.as_str()), (0, ""), "{run}");
+    let audit =
+        environment.run_ok("audit -n live -f prod.yaml --cluster-state platform.yaml --all");
+    assert!(!audit.contains("denied-connection"), "{audit}");
+    assert!(!audit.contains("undeclared-rule"), "{audit}");
 }
 
 #[test]

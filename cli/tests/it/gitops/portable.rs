@@ -105,7 +105,7 @@ fn the_preflight_runs_again_for_policies_that_protect() {
 fn a_derived_change_shows_its_other_end_and_its_default_deny() {
     let (environment, old) = (&protected(), protected());
     environment
-        .run("derive -f staging-next.yaml --namespaces shop-staging,pay-staging --dir policies");
+        .run("derive -f staging-next.yaml --scope workload --accept uncovered --namespaces shop-staging,pay-staging --dir policies");
     expect(
         environment,
         &format!("diff -A --dir policies --base {}", old.path("policies").display()),

@@ -98,7 +98,10 @@ fn each_command_may_get_a_dry_run_of_its_own_and_stores_no_password() {
 }
 
 #[rstest]
-#[case("derive --enforcer calico --cluster-state state.yaml", "deployment-search-egress")]
+#[case(
+    "derive --enforcer calico --form proposal --cluster-state state.yaml",
+    "deployment-search-egress"
+)]
 #[case("audit --cluster-state state.yaml", "7 open")]
 #[case(
     "check --from shop/deploy/search --to shop/sts/db:5432 --cluster-state state.yaml",

@@ -109,7 +109,7 @@ fn derive_reports_only_what_opens_more(#[case] policy: String, #[case] opens_mor
     let web = workload("Deployment", "web", &json!({"app": "web"}), &[]);
     environment.write("shop.yaml", format!("---\n{web}\n---\n{policy}"));
 
-    let run = environment.run("derive -f shop.yaml --enforcer cilium -o json");
+    let run = environment.run("derive -f shop.yaml --enforcer cilium --scope workload -o json");
 
     assert_eq!(run.to_string().contains("whatever is derived"), opens_more, "{run}");
 }

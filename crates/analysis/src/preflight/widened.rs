@@ -14,6 +14,7 @@ use netenf_proposals::render;
 
 use super::cluster::warning;
 use super::{Check, CheckName, CheckResult};
+use crate::boundary::closing_policies;
 use crate::evaluator::connection::{Call, CallEnds, Route, Via};
 use crate::evaluator::reachability::Reachability;
 use crate::query::{QueryContext, qualified_name};
@@ -33,11 +34,7 @@ pub fn find_widened(
     let (namespace, side) = (boundary.key().namespace, boundary.direction()?);
     let direction = render::learned_direction(side);
     let others = index.policies_with([]);
-    let mut own =
-        others.iter().filter(|other| other.object.namespace.as_deref() == Some(&namespace));
-    if own.all(|other| other.rules(direction).is_none()) {
-        return None;
-    }
+    closing_policies(&others, &namespace, direction).next()?;
 
     let mut model = boundary.translate()?.0;
     model.is_staged = false;
