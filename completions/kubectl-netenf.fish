@@ -73,9 +73,9 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "revie
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Give a namespace or a workload policies that monitor, and then protect'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Stop blocking: return policies to monitor mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
@@ -398,7 +398,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
 isolated\t'Pods get no rules, and would be blocked'
 uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
-blocked\t'The derived policies deny a connection that they were written for'
+blocked\t'The derived policies deny a connection that they were written for, or that the agent has seen'
 open\t'Another policy allows what the derived ones deny'
 running\t'With apply: workloads that run already get their first policies'
 replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
@@ -511,7 +511,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
 isolated\t'Pods get no rules, and would be blocked'
 uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
-blocked\t'The derived policies deny a connection that they were written for'
+blocked\t'The derived policies deny a connection that they were written for, or that the agent has seen'
 open\t'Another policy allows what the derived ones deny'
 running\t'With apply: workloads that run already get their first policies'
 replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
@@ -941,8 +941,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l scope -d 'How strictly to close namespace/NAME, which remembers it; without --direction, in the directions chosen so far, or else in both' -r -f -a "namespace\t'The boundary: allow everything inside, and admit other namespaces on their ports'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l scope -d 'How strictly to close namespace/NAME, which remembers it; by default a new namespace gets the ingress boundary' -r -f -a "namespace\t'The boundary: allow everything inside, and admit other namespaces on their ports'
 workload\t'Allow each workload only its own connections'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
@@ -968,10 +967,10 @@ ovn-kubernetes\t''
 weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l filename -d 'Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l filename -d 'Manifests of the next release, to check with --protect (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail' -r -f -a "window\t''
 new-rules\t''
 traffic\t''
 enforcer\t''
@@ -992,9 +991,16 @@ restart\t''
 unverified\t''
 clients\t''
 unread\t''
-new-kinds\t''"
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-uncovered -d 'Uncovered connections to keep blocked: their IDs, or all' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Length of the trial on a cluster, instead of ten minutes; 0 skips it' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -1040,23 +1046,46 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-failed -d 'Protect the policies that pass, and list the others by cause'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l recheck -d 'Also run the preflight of policies that protect already; a dry run of only such policies always does'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l default-deny -d 'In namespaces whose workloads are all protected, also deny the traffic of future workloads'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l no-default-deny -d 'Leave the future workloads of namespace/NAME open'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dns-proxy -d 'For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l future-targets -d 'Allow the scrapers and ingress controllers in namespace/NAME to reach all pods; change nothing else'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend, and change no mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend after the preflight, and change no mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time that namespace/NAME waits for late reports of blocked connections, instead of a minute' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time to wait for late reports of blocked connections, instead of a minute' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l accept -d 'Checks to accept if they fail, such as source' -r -f -a "window\t''
+new-rules\t''
+traffic\t''
+enforcer\t''
+dns\t''
+ambient\t''
+linkerd\t''
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''
+clients\t''
+unread\t''
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l output-dir -d 'Change the manifests in this folder instead of the cluster, for you to commit' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -1101,8 +1130,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l to -d 'State to return to; one step back by default' -r -f -a "monitor\t'Report violations without denying them'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l to -d 'State to return to' -r -f -a "monitor\t'Report violations without denying them'
 proposal\t'Turn the policy into a proposal, and learn again'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
@@ -1320,12 +1348,10 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s y 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l unused-for -d 'Recorded time without a connection after which a rule is unused' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Let the agent restore the rules of protecting policies after this time, unless you run confirm' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Length of the trial on a cluster, instead of ten minutes; 0 skips it' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
 new-rules\t''
 traffic\t''
@@ -1347,7 +1373,14 @@ restart\t''
 unverified\t''
 clients\t''
 unread\t''
-new-kinds\t''"
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1374,6 +1407,7 @@ other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
@@ -1414,14 +1448,41 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'One NetworkPolicy or AuthorizationPolicy for each policy, as the API server stores it'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'
-compact\t'The native objects, short and with comments, for a review'
+compact\t'Short NetworkPolicies or AuthorizationPolicies, with a comment for each rule'
 helm\t'The compact form as a template for the application\'s chart'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
+new-rules\t''
+traffic\t''
+enforcer\t''
+dns\t''
+ambient\t''
+linkerd\t''
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''
+clients\t''
+unread\t''
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-namespace -d 'Rename a namespace, and put manifests without one into the new one; implies --portable (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-label -d 'Replace a value of all labels, or of one; implies --portable (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
@@ -1449,7 +1510,7 @@ weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l output-dir -d 'Folder for the files and a kustomization.yaml, or the chart for --form helm; by default the objects are printed' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l into -d 'Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
@@ -1485,7 +1546,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there, or the namespace has no workload there'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; fails if a selector matches nothing there, or the namespace has no workload there'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
@@ -2233,9 +2294,9 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Give a namespace or a workload policies that monitor, and then protect'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Stop blocking: return policies to monitor mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'

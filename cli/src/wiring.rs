@@ -17,15 +17,14 @@ pub(crate) mod interrupt;
 pub(crate) mod learning_window;
 pub(crate) mod live_flows;
 pub(crate) mod namespace_list;
-pub(crate) mod namespace_report;
-pub(crate) mod namespace_selection;
 pub(crate) mod policies;
 mod progress;
 pub(crate) mod recording;
 pub(crate) mod recording_report;
+pub(crate) mod refusal;
 pub(crate) mod requests;
 pub(crate) mod selection;
-pub(crate) mod several_namespaces;
+pub(crate) mod steps;
 pub(crate) mod user_files;
 pub(crate) mod watch;
 

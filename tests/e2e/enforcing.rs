@@ -117,7 +117,9 @@ impl User {
         });
         run(&mut self.plugin(&format!("promote {POLICY}"))).unwrap();
         let violations = Background::start(self.plugin("violations --watch"));
-        let protect = format!("promote {POLICY} --protect --accept=window,new-rules");
+        let protect = format!(
+            "promote {POLICY} --protect --accept=window,new-rules,restart --revert-after=0"
+        );
         wait("the preflight passes", || run(&mut self.plugin(&protect)).is_ok());
         // The command has waited for the node, so the very next connection is blocked.
         assert!(self.is_blocked("db:8080"));

@@ -8,18 +8,10 @@ const GROUPS: [(&str, &str, &str); 19] = [
     ("diff", "Comparing two folders", "base assume-protect"),
     ("diff", "Showing the effect of protect mode", "connectivity"),
     ("diff", "Trying a draft", "draft delete fail-on input-file provider strict"),
-    ("promote", "Mode", "monitor protect revert-after default-deny resume"),
-    (
-        "promote",
-        "Preflight",
-        "min-window quiet-period accept all-checks deny-uncovered deny-all skip-monitor skip-failed recheck",
-    ),
+    ("promote", "Mode", "monitor protect revert-after resume"),
+    ("promote", "Preflight", "min-window quiet-period accept all-checks deny-uncovered"),
     ("promote demote prune", "Selection", "all"),
-    (
-        "promote demote prune diff export violations",
-        "Selection",
-        "selector direction namespace-selector",
-    ),
+    ("promote demote prune diff export violations", "Selection", "selector direction"),
     ("violations", "Selection", "since from to acknowledged"),
     ("learn", "Selection", "exclude-namespace exclude-workload subjects since until"),
     (

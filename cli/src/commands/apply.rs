@@ -18,7 +18,8 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report, report_advice};
 use crate::wiring::derivation::store::{self, NativeFiles};
 use crate::wiring::derivation::{
-    DeriveArgs, gaps, has_agent_for_istio, no_enforcer, other_backend_error, summary,
+    DeriveArgs, check_internet, gaps, has_agent_for_istio, no_enforcer, other_backend_error,
+    summary,
 };
 
 mod check;
@@ -110,7 +111,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut inputs = args.input.read(namespace, Detail::All)?;
     inputs.fetch(cluster)?;
     let derivation = args.input.derive(&inputs).map_err(no_enforcer)?;
-    args.input.check_internet(&derivation)?;
+    check_internet(&derivation)?;
     args.input.require_readable(&derivation, NOT_APPLIED)?;
     let form = args.form(global, cluster, &derivation)?;
     if form == Form::Protect && has_agent_for_istio(cluster) {
@@ -127,12 +128,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Form::Protect => backend::for_agent(&policies, Mode::Protect),
     };
     summary::report_counts(&derivation, &inputs);
-    recorded::report_preflight(global, &derivation, &objects)?;
 
     check::require_rights(&derivation, &inputs, namespace)?;
     let written = [objects.clone(), backend::default_deny_policies(&derivation, language)].concat();
     let mut gaps = gaps::find(&derivation, &inputs, &policies, &written, Mode::Protect);
     gaps.extend(check::cluster_gaps(&derivation, &inputs, &policies, language, &objects));
+    gaps.extend(recorded::find_blocked(global, &derivation, &objects)?);
     gaps.extend(check::secrets(&args.input, &inputs, (cluster, namespace))?);
     args.input.refuse(&args.input.unaccepted(gaps), NOT_APPLIED)?;
 

@@ -56,7 +56,7 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with = "cluster_state")]
     from_cluster: bool,
     /// Recorded time after which a rule that was used before is reported as unused
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = crate::clock::parse_unused_for)]
+    #[arg(long, value_name = "TIME", default_value = "35d", value_parser = crate::clock::parse_unused_for)]
     unused_for: i64,
     /// List every finding by itself, also the low ones and the rules that no manifest declares
     #[arg(long)]

@@ -20,7 +20,8 @@ use crate::typed_command;
 use crate::wiring::derivation::gaps::{self, Gap};
 use crate::wiring::derivation::store::{self, NativeFiles};
 use crate::wiring::derivation::{
-    DeriveArgs, Inputs, Secrets, has_agent_for_istio, no_enforcer, other_backend_error, summary,
+    DeriveArgs, Inputs, Secrets, check_internet, has_agent_for_istio, no_enforcer,
+    other_backend_error, summary,
 };
 use crate::wiring::form;
 
@@ -267,7 +268,7 @@ impl Args {
         derivation: &Derivation<'_>,
         inputs: &Inputs,
     ) -> Result<Exit, CommandError> {
-        self.input.check_internet(derivation)?;
+        check_internet(derivation)?;
         self.input.require_readable(derivation, "nothing was derived")?;
         summary::report_counts(derivation, inputs);
 

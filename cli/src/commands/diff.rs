@@ -99,7 +99,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return args.compare_connectivity(global);
     }
     let is_summary = args.output == Format::Text && args.base.is_none();
-    let namespace = args.selection.namespace().ok().flatten().filter(|_| is_summary);
+    let namespace = args.selection.namespace().filter(|_| is_summary);
     let global =
         &namespace.map_or_else(|| global.clone(), |name| global.in_namespace(name)).with_store()?;
     let mut session = Session::open(&global.workspace())?;

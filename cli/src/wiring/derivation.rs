@@ -203,16 +203,6 @@ impl DeriveArgs {
         Err(CommandError::usage(message).with_hint(hint))
     }
 
-    /// Fails if `--internet` names no workload.
-    pub(crate) fn check_internet(&self, derivation: &Derivation<'_>) -> Result<(), CommandError> {
-        derivation.unknown_internet_user().map_or(Ok(()), |name| {
-            Err(CommandError::usage(format!(
-                "--internet names {name}, and no workload with policies has that name"
-            ))
-            .with_hint("write it like web or deployment/web"))
-        })
-    }
-
     const fn default_deny(&self) -> netenf_derive::DefaultDeny {
         match (self.default_deny, self.direction, self.scope) {
             (Some(DefaultDeny::Both), ..)
@@ -342,4 +332,14 @@ fn parse_namespace(text: &str) -> Result<String, &'static str> {
     netenf_learn::name::is_namespace_name(text)
         .then(|| text.to_owned())
         .ok_or("not the name of a namespace")
+}
+
+/// Fails if `--internet` names no workload.
+pub(crate) fn check_internet(derivation: &Derivation<'_>) -> Result<(), CommandError> {
+    derivation.unknown_internet_user().map_or(Ok(()), |name| {
+        Err(CommandError::usage(format!(
+            "--internet names {name}, and no workload with policies has that name"
+        ))
+        .with_hint("write it like web or deployment/web"))
+    })
 }

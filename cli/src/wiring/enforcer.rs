@@ -80,7 +80,7 @@ fn find_other(cluster: &Connection) -> Result<Option<Plugin>, CommandError> {
     // k3s is found by its nodes.
     for (version, plural) in [("apps/v1", "daemonsets"), ("v1", "nodes")] {
         cluster.list_resource(version, plural, None, |page| {
-            objects.extend(parse_objects("", page).0)
+            objects.extend(parse_objects("", page).0);
         })?;
     }
     Ok(Index::of(objects).network_plugins().find(|plugin| *plugin != Plugin::NODE_AGENT))

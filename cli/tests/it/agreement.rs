@@ -219,8 +219,9 @@ impl Case {
     }
 
     fn preflight(&self, name: &str) -> &'static str {
-        let output =
-            self.json(&format!("promote {name} -n shop --protect --dry-run --dir monitored"));
+        let output = self.json(&format!(
+            "promote {name} -n shop --protect --accept monitor --dry-run --dir monitored"
+        ));
         let checks =
             items(&output["items"][0]["preflight"]).filter(|check| check["result"] != "pass");
         let has = |item| checks.clone().any(|check| check["item"] == item);

@@ -180,12 +180,12 @@ fn a_promoted_workload_leaves_the_open_inside() {
     environment.run_ok(promote);
     assert_eq!(verdicts(), [true, true, true]);
     environment.run_ok(&format!(
-        "{promote} --protect --accept window,new-rules,traffic,enforcer -f app.yaml -f derived.yaml"
+        "{promote} --protect --accept window,new-rules,traffic,enforcer,source,unseen --cluster-state app.yaml --cluster-state derived.yaml"
     ));
     assert_eq!(verdicts(), [false, true, true]);
-    let export = environment.run("export --dir policies -f app.yaml -f derived.yaml");
+    let export = environment.run("export --form native --dir policies -f app.yaml -f derived.yaml");
     assert!(export.stderr.contains(r#"["promoted-by-netenf","books"]"#), "{export}");
-    let export = environment.run("export --dir policies");
+    let export = environment.run("export --form native --dir policies");
     environment.write("export.yaml", export.stdout);
     derive(&environment, &format!("{APPLICATION} --cluster-state export.yaml"));
     assert!(!works(&environment, "deploy/jobs deploy/books:5432 -f export.yaml"));

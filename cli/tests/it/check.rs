@@ -325,7 +325,7 @@ fn objects_from_filename_replace_those_of_the_cluster() {
 #[test]
 fn policies_of_the_folder_replace_those_of_the_cluster() {
     let environment = Environment::with_proposals();
-    environment.run_ok("promote deployment/api -n shop --protect --direction ingress --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment/api -n shop --protect --accept monitor,unseen --direction ingress --deny-uncovered all --dir policies");
     let policy = environment.read("policies/shop/deployment-api-ingress.policy.yaml");
     let state = environment.read("state.yaml");
     let open = policy.replace("port: 8080", "port: 8081");
@@ -438,7 +438,7 @@ fn only_objects_that_matter_change_the_exit_code() {
 fn fails_without_the_labels_of_a_workload() {
     let environment = Environment::with_proposals();
     environment.forget_objects("policies");
-    environment.run_ok("promote deployment/web -n shop --protect --direction egress --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment/web -n shop --protect --accept monitor,unseen --direction egress --deny-uncovered all --dir policies");
     let name = "policies/shop/deployment-web-egress.policy.yaml";
     let policy = environment.read(name);
     let wider = policy.replacen(

@@ -9,7 +9,8 @@ use crate::specifications::protect;
 
 /// The policies whose check `source` fails, with its details.
 fn unwatched(environment: &Environment) -> Vec<String> {
-    let run = environment.run("promote --all -n shop --protect --dry-run -o json --dir policies");
+    let run = environment
+        .run("promote --all -n shop --protect --accept monitor --dry-run -o json --dir policies");
     let output: Value = run.stdout.parse().unwrap();
     let items = output["items"].as_array().unwrap().iter().filter_map(|item| {
         let mut checks = item["preflight"].as_array()?.iter();
@@ -156,7 +157,7 @@ fn a_stranger_beside_a_rule_for_one_private_address_is_no_unexpected_denial() {
     environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
     environment.run_ok("allow -n shop u9jzeev --cidr 172.30.0.2/32 --dir policies");
     environment.run_ok(
-        "promote deployment-api-ingress -n shop --protect --accept window,new-rules --dir policies",
+        "promote deployment-api-ingress -n shop --protect --accept window,new-rules,monitor,unseen --dir policies",
     );
     let run = environment
         .run("violations -n shop --input-file denied.gz --cluster-state state.gz --dir policies");

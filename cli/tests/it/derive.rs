@@ -100,9 +100,9 @@ fn a_hint_is_not_protected_without_consent() {
     environment.run_ok(STORE);
     environment.run_ok("promote --all --dir policies");
     let run = environment
-        .run("promote deployment/web -n shop --protect --accept window,enforcer --dir policies");
+        .run("promote deployment/web -n shop --protect --accept window,enforcer,monitor,unseen --dir policies");
     assert!(
-        run.code == 1 && run.to_string().contains("uncovered: 1 (db 5432/TCP uncertain"),
+        run.code == 1 && run.stderr.contains("shop/statefulset/db 5432/TCP: not seen yet"),
         "{run}"
     );
     assert_eq!(environment.run(&format!("{check} --assume-protect --dir policies")).code, 1);
@@ -231,9 +231,9 @@ fn a_port_without_a_client_is_not_protected_until_an_intent_decides() {
     );
     environment.run_ok(STORE);
     environment.run_ok("promote --all --dir policies");
-    let protect =
-        "promote statefulset/db -n shop --protect --accept window,enforcer --dir policies";
-    let is_stopped = || environment.run(protect).to_string().contains(" unknown owner [");
+    let protect = "promote statefulset/db -n shop --protect --accept window,enforcer,monitor,unseen --dir policies";
+    let is_stopped =
+        || environment.run(protect).stderr.contains("unknown-clients -> shop/statefulset/db 8008");
     assert!(is_stopped(), "{}", environment.run(protect));
     let intents = environment.run_ok(&format!("{DERIVE} --form intent"));
     environment.write("manifests/intents.yaml", intents.replace("# - \"8008", "- \"8008"));

@@ -160,7 +160,7 @@ fn shows_a_changed_mode() {
         .status()
         .unwrap();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("diff statefulset/db --base old --dir policies"), @"
     exit 1
     ----- stdout -----
@@ -263,7 +263,7 @@ fn connectivity_compares_protecting_policies_with_all() {
       "world(0.0.0.0/0)" -> "shop/statefulset/db" [label="- everything", color=red, style=dashed];
     }
     "#);
-    environment.run_ok("promote sts/db -n shop --protect --deny-uncovered all --dir policies");
+    environment.run_ok("promote sts/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(diff("sts/db -n shop --cluster-state state.yaml"), @"
     exit 1
     ----- stdout -----
@@ -350,21 +350,27 @@ fn the_preflight_applies_cluster_wide_policies() {
     };
     environment.write("accept.yaml", policy("Accept", 443));
     insta::assert_snapshot!(environment.run(
-        "promote deployment/web -n shop --direction egress --protect --all-checks --dry-run --dir policies --cluster-state accept.yaml"
+        "promote deployment/web -n shop --direction egress --protect --accept monitor --all-checks --dry-run --dir policies --cluster-state accept.yaml"
     ), @"
     exit 1
-    ----- stdout -----
+    ----- stderr -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
     PREFLIGHT  deployment-web-egress  0 new rules in the last 1h of recorded traffic  pass
     PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
-    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
-    PREFLIGHT  deployment-web-egress  other policies that allow more for its pods: 1  warn  (narrow or delete them after the promotion, or accept with --accept open)
+    PREFLIGHT  deployment-web-egress  other policies that allow more for its pods: 1  FAIL  (narrow or delete them, or accept with --accept open)
       - ClusterNetworkPolicy guard allows 443/TCP to addresses outside the cluster
-    ----- stderr -----
-    error: not promoted: 1 check failed (deployment-web-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    PREFLIGHT  deployment-web-egress  proposals that were never in monitor mode       accepted
+    Connections that would be blocked, and that nobody has decided:
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 --cluster-state accept.yaml -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 --cluster-state accept.yaml -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted --cluster-state accept.yaml -n shop --dir policies
+    error: nothing was promoted in namespace shop: 2 undecided connections and 1 failed check (open)
+    hint: follow the steps above, and repeat the command
     ");
 }
 
@@ -388,17 +394,13 @@ fn ignores_only_network_policies_that_the_agent_created() {
     environment.write("foreign.yaml", network_policy(""));
     let traffic = |state: &str| {
         let of = "deployment-web-egress -n shop --dir policies --cluster-state";
-        let promote =
-            environment.run(&format!("promote {of} {state} --protect --all-checks --dry-run"));
-        let check = promote.stdout.lines().find(|line| line.contains("would be denied")).unwrap();
-        format!("{check}\n{}", promote.stderr.lines().next().unwrap())
+        let promote = environment.run(&format!(
+            "promote {of} {state} --protect --accept monitor --all-checks --dry-run"
+        ));
+        assert_eq!(promote.code, 1, "{promote}");
+        ["would be denied: 58 ", "would be denied: 0 ", "has its name, and is not"]
+            .map(|text| promote.stderr.contains(text))
     };
-    insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58          FAIL  (allow them, or accept with --accept traffic)
-    error: not promoted: 4 checks failed (deployment-web-egress)
-    ");
-    insta::assert_snapshot!(traffic("foreign.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0           pass
-    warning: NetworkPolicy shop/deployment-web-egress: conflicts with the WorkloadNetworkPolicy of the same name, which does not control it: delete it or rename one of them
-    ");
+    assert_eq!(traffic("owned.yaml"), [true, false, false]);
+    assert_eq!(traffic("foreign.yaml"), [false, true, true]);
 }

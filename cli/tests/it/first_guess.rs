@@ -205,7 +205,7 @@ fn a_note_is_printed_once() {
 
     assert_eq!(notes(learn), 1);
     assert_eq!(notes(learn), 0);
-    assert_eq!(notes("promote namespace/shop --dir policies"), 0);
+    assert_eq!(notes("promote namespace/shop --scope workload --dir policies"), 0);
     // The note that the client uses the host's network belongs to the answer for each port.
     assert_eq!(notes("check --from cilium --to shop/deploy/api --cluster-state state.yaml"), 1);
 }

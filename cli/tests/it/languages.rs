@@ -126,7 +126,7 @@ fn a_denial_with_an_unknown_verdict_gets_no_policy() {
 fn preflight(policies: &str) -> String {
     let environment = Environment::with_proposals();
     environment.write("policies.yaml", policies);
-    let promote = "promote deployment-api-ingress -n shop --dir policies --protect --dry-run --accept window,new-rules";
+    let promote = "promote deployment-api-ingress -n shop --dir policies --protect --dry-run --accept window,new-rules,monitor";
     let run = environment.run(&format!(
         "{promote} --deny-uncovered all --cluster-state state.yaml --cluster-state policies.yaml"
     ));

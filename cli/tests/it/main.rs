@@ -39,7 +39,6 @@ mod environment;
 mod examples;
 mod explain;
 mod export;
-mod export_into;
 mod extended_rules;
 mod first_guess;
 mod flows;

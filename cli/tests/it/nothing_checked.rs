@@ -19,8 +19,9 @@ fn with_wrong_inputs() -> Environment {
         environment.write("typo.yaml", "deny: [{from: namespace/shpo, to: shop/deploy/api}]");
         environment
             .write("right.yaml", "allow: [{from: namespace/shop, to: 'shop/deploy/api:8080'}]");
-        environment
-            .run_ok("export --dir policies --form wnp --assume-protect --output-dir unlearned");
+        environment.block_undecided("--all -A --dir policies");
+        let export = "export --dir policies --form wnp --assume-protect --accept future-targets";
+        environment.run_ok(&format!("{export} --output-dir unlearned"));
         environment
     })
 }
@@ -87,9 +88,9 @@ fn a_check_fails_without_anything_to_compare(
 
 const DRAFT: &str =
     "diff --draft deny.yaml --fail-on breaks -n kube-system --cluster-state state.yaml";
-const EXPORT: &str = "export -n shop --assume-protect --dir policies --portable -f state.yaml";
-const PREFLIGHT: &str =
-    "promote -l app=db -n shop --protect --deny-uncovered all --dry-run --dir policies";
+const EXPORT: &str =
+    "export --form native -n shop --assume-protect --dir policies --portable -f state.yaml";
+const PREFLIGHT: &str = "promote -l app=db -n shop --protect --accept monitor --deny-uncovered all --dry-run --dir policies";
 
 /// Two copies of the demo's manifests and of its hand-written policy, in `main` and `pr`.
 fn with_two_versions() -> Environment {

@@ -42,7 +42,7 @@ fn learn(file: &str, edit: impl Fn(String) -> String) -> Environment {
 
 fn preflight(environment: &Environment) -> String {
     environment.run_ok("promote --all -A --dir learned");
-    let flags = "--protect --dry-run --min-window 0s --quiet-period 0s";
+    let flags = "--protect --dry-run --all-checks --min-window 0s --quiet-period 0s";
     environment.run(&format!("promote --all -A {flags} {STATE}")).to_string()
 }
 

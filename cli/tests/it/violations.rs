@@ -281,7 +281,8 @@ fn lists_the_same_violations_that_learning_stores() {
         environment.write("begin.jsonl", lines[..lines.len() / 2].join("\n"));
         environment.write(name, &text);
         environment.run_ok("learn --input-file begin.jsonl --dir policies");
-        environment.run_ok("promote --all --dir policies");
+        let promoted = environment.run("promote --all --dir policies");
+        assert_eq!(promoted.code == 0, name != "ztunnel.jsonl", "{promoted}");
         let [listed, learned] = listed_and_learned(&environment, &format!("--input-file {name}"));
         assert_eq!(listed, learned, "{name}");
         // ztunnel reports no labels, so no policy selects its pods without the cluster's objects.
@@ -436,7 +437,7 @@ fn the_audit_says_that_it_leaves_out_what_protect_mode_denied() {
         environment.run(&format!("{words} --dir policies --cluster-state state.yaml")).to_string()
     };
     run(
-        "promote deployment/web -n shop --direction egress --protect --deny-uncovered all --accept traffic",
+        "promote deployment/web -n shop --direction egress --protect --deny-uncovered all --accept traffic,monitor,unseen",
     );
     assert!(!run("audit").contains("with a violation"));
     run("learn --input-file later.jsonl");

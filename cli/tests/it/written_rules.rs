@@ -80,7 +80,7 @@ proptest! {
         for id in environment.run_ok("violations -o name --dir policies").lines() {
             environment.run_ok(&format!("allow {id} --dir policies"));
         }
-        environment.write("allowed.yaml", environment.run_ok("export closed -n shop --assume-protect --dir policies"));
+        environment.write("allowed.yaml", environment.run_ok("export --form native closed -n shop --assume-protect --accept window,new-rules,dns,linkerd,sidecar,ambient,enforcer,host-network --dir policies"));
         cluster.assert_allowed(&environment, "-f allowed.yaml");
     }
 }
@@ -199,7 +199,7 @@ impl Cluster {
     /// The hints of the checks about calls.
     fn hints(&self, environment: &Environment) -> Vec<String> {
         let run = environment.run(&format!(
-            "promote closed -n shop --protect --dry-run --dir policies {} -o json",
+            "promote closed -n shop --protect --accept monitor --dry-run --dir policies {} -o json",
             self.flags()
         ));
         let output: Value = run.stdout.parse().unwrap();

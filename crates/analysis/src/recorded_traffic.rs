@@ -18,7 +18,7 @@ use netenf_proposals::render;
 use crate::coverage::{self, Coverage, RecordedInput, RecordedTime};
 use crate::fit::lacks_namespace;
 use crate::preflight::{DeclaredConnection, LiveSource, Outage, UnreadableRecord};
-use crate::unchecked::UncheckedConnection;
+use crate::unchecked::{UncheckedConnection, UnreadAddress};
 
 mod difference;
 pub(crate) mod evidence;
@@ -64,10 +64,14 @@ pub struct RecordedTraffic {
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
+    /// Whether it is of a cluster whose `FlowSource` could not be read.
+    pub is_source_unread: bool,
     /// The connections that the cluster's objects declare. Only a preflight reads them.
     pub declared: Vec<DeclaredConnection>,
     /// The declared connections of which an end or the port is unknown.
     pub unchecked: Vec<UncheckedConnection>,
+    /// The Secrets and `ConfigMaps` that were not read, and that may hold addresses.
+    pub unread_addresses: Vec<UnreadAddress>,
     /// The objects that could not be read, so that what they declare is unknown.
     pub unread: Vec<String>,
     /// The recordings of a folder with flows that could not be read.
@@ -135,6 +139,8 @@ impl RecordedTraffic {
             active: BTreeMap::new(),
             declared: Vec::new(),
             unchecked: Vec::new(),
+            is_source_unread: false,
+            unread_addresses: Vec::new(),
             unread: Vec::new(),
             unreadable: Vec::new(),
             source: None,

@@ -201,7 +201,7 @@ impl<'a> Derivation<'a> {
             let peer = &NODES;
             match self.extended_target(policy, peer, form).map(Target::Extended) {
                 Some(target) => {
-                    policy.allowed.push(Allowed { edge, peer, target, reach: Reach::Workload })
+                    policy.allowed.push(Allowed { edge, peer, target, reach: Reach::Workload });
                 }
                 None => {
                     policy.uncovered.push(Uncovered { edge, peer, reason: UncoveredReason::Node });

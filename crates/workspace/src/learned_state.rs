@@ -223,6 +223,8 @@ impl LearnedState {
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
             unchecked: Vec::new(),
+            is_source_unread: false,
+            unread_addresses: Vec::new(),
             unread: Vec::new(),
             unreadable: self.unreadable.clone(),
             active: self.active.clone(),

@@ -230,9 +230,9 @@ fn apply_names_the_recorded_calls_that_the_manifests_lack() {
     let output = shop.expect(
         "apply --enforcer calico --scope workload --dry-run",
         1,
-        &["deployment-web-egress fails the preflight", "shop/web -> shop/cache 6379/TCP"],
+        &["deny recorded calls", "shop/deployment/web -> shop/deployment/cache 6379/TCP"],
     );
-    assert!(!output.contains("shop/db 5432/TCP"), "{output}");
+    assert!(!output.contains("/db 5432/TCP"), "{output}");
 }
 
 #[test]

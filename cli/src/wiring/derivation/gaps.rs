@@ -26,7 +26,7 @@ pub(crate) enum Check {
     Isolated,
     /// A declared or guessed connection has no rule, or its client or server is unknown
     Uncovered,
-    /// The derived policies deny a connection that they were written for
+    /// The derived policies deny a connection that they were written for, or that the agent has seen
     Blocked,
     /// Another policy allows what the derived ones deny
     Open,

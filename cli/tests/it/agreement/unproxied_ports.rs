@@ -146,7 +146,7 @@ fn the_monitor_takes_a_recorded_call_to_pass_the_service(
     let output = case.json("violations --input-file flows.jsonl --dir monitored --backend istio");
     assert_eq!(items(&output["items"]).count(), usize::from(is_denied), "{output}");
     let (code, output) = case.run(
-        "promote sts/api -n shop --protect --dry-run --dir monitored --accept window,new-rules",
+        "promote sts/api -n shop --protect --dry-run --dir monitored --accept window,new-rules,monitor",
     );
     assert_eq!(code, i32::from(is_denied), "{output}");
 }

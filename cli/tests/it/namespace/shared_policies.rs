@@ -70,7 +70,7 @@ fn the_preflight_and_a_release_report_only_what_opens_more(
     let release = environment.copy();
     add(&environment, &policy);
     let run = environment.run(&format!("{PROTECT} --dry-run"));
-    assert_eq!(run.stdout.contains("narrow or delete"), opens_more, "{run}");
+    assert_eq!(run.stderr.contains("narrow or delete"), opens_more, "{run}");
 
     protect(&release, "");
     add(&release, &policy);

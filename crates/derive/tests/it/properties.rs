@@ -170,7 +170,7 @@ proptest! {
     fn the_policies_allow_the_edges_and_nothing_else(calls in calls()) {
         with(&application(&calls).concat(), "", &CALICO, |it| {
             let objects = objects(it, Language::NetworkPolicy);
-            assert!(denied(it, &objects).is_empty());
+            assert_eq!(denied(it, &objects).len(), 0);
 
             let model = to_model(&objects);
             let policies = Policies::new(&model);

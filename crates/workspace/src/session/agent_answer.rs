@@ -50,7 +50,7 @@ impl Session {
             problems.extend(problem.map(|condition| condition.message.clone()));
             ends.extend(object.annotation(REVERT_AT_ANNOTATION).map(str::to_owned));
         })?;
-        self.report(problems.into_iter().map(|text| Level::Warning.message(text)));
+        self.report(problems.into_iter().map(|text| Level::Note.message(text)));
         Ok((exit, ends.pop_first()))
     }
 
@@ -67,7 +67,7 @@ impl Session {
         for key in self.written.take() {
             let Some(answer) = await_answer(store, &key, timeout, &self.workspace).transpose()
             else {
-                self.report([Level::Warning.message("the agent may not have acted yet")]);
+                self.report([Level::Note.message("the agent may not have acted yet")]);
                 break;
             };
             if let Ok(object) = &answer {
@@ -241,7 +241,7 @@ fn enforcement(object: &Resource) -> Option<&Condition> {
 fn report_state(object: &Resource, reporter: &Reporter) {
     let key = object.key();
     if let Some(enforced) = enforcement(object) {
-        let level = if enforced.status == "True" { Level::Info } else { Level::Warning };
+        let level = if enforced.status == "True" { Level::Info } else { Level::Note };
         reporter.send([level.message(format!("{key}: {}", enforced.message))]);
     }
     if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {
