@@ -4,7 +4,6 @@
 
 pub(crate) mod benchmark;
 mod cluster;
-mod fail_closed;
 mod failure;
 mod kernel_features;
 mod local_pods;

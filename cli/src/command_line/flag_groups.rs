@@ -3,15 +3,23 @@
 use clap::{Arg, Command};
 
 /// The verbs, or none for all; the heading; and the flags. The first row with a flag counts.
-const GROUPS: [(&str, &str, &str); 19] = [
+const GROUPS: [(&str, &str, &str); 20] = [
     ("allow", "Changing your own files", "into input-file provider strict exclude environment"),
     ("diff", "Comparing two folders", "base assume-protect"),
-    ("diff", "Showing the effect of protect mode", "connectivity"),
+    ("diff", "Showing the effect of protect mode", "against-traffic connectivity"),
     ("diff", "Trying a draft", "draft delete fail-on input-file provider strict"),
-    ("promote", "Mode", "monitor protect revert-after resume"),
-    ("promote", "Preflight", "min-window quiet-period accept all-checks deny-uncovered"),
+    ("promote", "Mode", "monitor protect revert-after default-deny resume"),
+    (
+        "promote",
+        "Preflight",
+        "min-window quiet-period accept all-checks deny-uncovered deny-all skip-monitor skip-failed recheck",
+    ),
     ("promote demote prune", "Selection", "all"),
-    ("promote demote prune diff export violations", "Selection", "selector direction"),
+    (
+        "promote demote prune diff export violations",
+        "Selection",
+        "selector direction namespace-selector",
+    ),
     ("violations", "Selection", "since from to acknowledged"),
     ("learn", "Selection", "exclude-namespace exclude-workload subjects since until"),
     (
@@ -24,14 +32,15 @@ const GROUPS: [(&str, &str, &str); 19] = [
     (
         "derive apply",
         "Rules",
-        "scope direction internet default-deny unknown-clients allow-hints namespaces form accept",
+        "scope internet default-deny unknown-clients allow-hints namespaces form",
     ),
     (
         "derive apply",
         "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, namespace/NAME, CIDR, world; repeatable)",
         "dns api-server webhook-clients nodes monitoring ingress-controller node-port-clients internal-clients",
     ),
-    ("apply", "Rollout", "settle wait scheduling-gates force-conflicts"),
+    ("derive", "Comparing with existing policies", "against fail-on"),
+    ("apply", "Rollout", "accept settle wait scheduling-gates force-conflicts"),
     ("install", "Chart", "image values set"),
     (
         "",

@@ -24,12 +24,13 @@ use std::path::{Path, PathBuf};
 use folder::Folder;
 
 /// Protects everything, and accepts every item of the preflight.
-const PROTECT: [&str; 8] = [
+const PROTECT: [&str; 9] = [
     "promote",
     "--all",
+    "--deny-all",
     "--protect",
     "--accept",
-    "window,new-rules,traffic,enforcer,dns,monitor,unseen,restart,source",
+    "window,new-rules,traffic,enforcer,dns",
     "--deny-uncovered",
     "all",
     "--output=json",

@@ -15,6 +15,7 @@
 
 mod address;
 mod application;
+pub mod audit;
 pub mod backend;
 mod cilium;
 mod compiler;
@@ -40,15 +41,14 @@ mod rules;
 pub mod running;
 mod service;
 mod setting;
-pub mod verdicts;
 mod workload;
 
-pub use application::{Application, ClosedPods};
+pub use application::Application;
 pub use derivation::Derivation;
 pub use document::{Document, Documents};
 pub use edge::{Confidence, Edge, Evidence, Rule};
 pub use enforcer::NoEnforcer;
-pub use finding::{Finding, FindingKind, Risk};
+pub use finding::{Finding, FindingKind};
 pub use netenf_objects::{Language, Plugin};
 pub use options::{DefaultDeny, Hints, Options, Scope, UnknownClients};
 pub use peer::{Binding, EdgeEnd, InvalidPeer, Symbol, Unknown, WorkloadId};

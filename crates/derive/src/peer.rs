@@ -202,8 +202,9 @@ impl Symbol {
             Self::ApiServer => "10.0.0.1:6443",
             Self::Monitoring => "namespace/monitoring",
             Self::IngressController | Self::CiliumIngress => "namespace/ingress-nginx",
-            Self::NodePortClients => "world",
-            Self::WebhookClients | Self::Nodes | Self::InternalClients => "10.0.0.0/16",
+            Self::WebhookClients | Self::Nodes | Self::NodePortClients | Self::InternalClients => {
+                "10.0.0.0/16"
+            }
         }
     }
 }

@@ -7,7 +7,8 @@ use netenf_testkit::control_plane::{Client, ControlPlane};
 use crate::kubectl::Kubectl;
 
 /// Protects the egress of `web` after a short time of learning, in a cluster without DNS.
-pub(super) const PROTECT: &str = "promote deployment-web-egress --protect --accept window,new-rules,enforcer,dns,monitor,source,unseen";
+pub(super) const PROTECT: &str =
+    "promote deployment-web-egress --protect --accept window,new-rules,enforcer,dns";
 
 #[derive(Clone, Copy)]
 pub(super) struct User<'a> {

@@ -129,9 +129,7 @@ impl Executor<'_> {
                 Err(error) => error,
             };
             if self.options.is_dry_run && error.code() == Some(404) {
-                let name = describe(&object.value);
-                let cause = "its namespace or CRD would be created first";
-                print(&escaped(&format!("{name} not checked, since {cause} (server dry run)\n")))?;
+                report(&escaped(&format!("warning: not checked: {error}")));
                 return Ok(None);
             }
             if !error.to_string().contains("failed calling webhook")

@@ -11,15 +11,15 @@ use netenf_proposals::lifecycle::{Mapping, bind_to_cluster, make_relative};
 use netenf_proposals::text::shell_word;
 use netenf_store::{Resource, ResourceKey};
 
-use crate::error::CommandError;
+use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, report};
 
 /// The flags for another environment.
 #[derive(Debug, clap::Args)]
-#[group(conflicts_with_all = ["dns_proxy"])]
+#[group(conflicts_with_all = ["into", "dns_proxy"])]
 pub(super) struct PortableArgs {
-    /// Write policies that can move to another namespace, with the DNS and API server of --cluster-state; fails
-    /// if a selector matches nothing there, or the namespace has no workload there
+    /// Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit
+    /// with 1 if a selector matches nothing there, or the namespace has no workload there
     #[arg(long)]
     portable: bool,
     /// Rename a namespace, and put manifests without one into the new one; implies --portable (repeatable)
@@ -37,19 +37,13 @@ pub(super) struct Target<'a> {
     /// Whether `index` is from files or a cluster, against which the selectors are to be checked.
     has_objects: bool,
     pub(super) mapping: Mapping,
-    /// Each finding, with its policies.
-    findings: BTreeMap<String, Vec<String>>,
+    /// Each warning, with its policies.
+    warnings: BTreeMap<String, Vec<String>>,
     keys: BTreeSet<ResourceKey>,
-    /// Those among them that stop the export.
-    misfits: BTreeSet<String>,
+    has_misfit: bool,
 }
 
 impl PortableArgs {
-    /// Whether the policies are for another place than they were learned in.
-    pub(super) const fn is_given(&self) -> bool {
-        self.portable || !self.map_namespace.is_empty() || !self.map_label.is_empty()
-    }
-
     /// The new name of the `selected` namespace, or else of the only one that is renamed.
     pub(super) fn new_namespace(&self, selected: Option<&str>) -> Option<&str> {
         let pair = match (selected, &self.map_namespace[..]) {
@@ -65,14 +59,15 @@ impl<'a> Target<'a> {
     pub(super) fn new(args: &PortableArgs, index: &'a Index, has_objects: bool) -> Self {
         let [namespaces, labels] = [&args.map_namespace, &args.map_label]
             .map(|pairs| pairs.iter().cloned().collect::<BTreeMap<_, _>>());
+        let is_portable = args.portable || !namespaces.is_empty() || !labels.is_empty();
         Self {
             index,
-            is_portable: args.is_given(),
+            is_portable,
             has_objects,
             mapping: Mapping { namespaces, labels, used: BTreeSet::new() },
-            findings: BTreeMap::new(),
+            warnings: BTreeMap::new(),
             keys: BTreeSet::new(),
-            misfits: BTreeSet::new(),
+            has_misfit: false,
         }
     }
 
@@ -80,7 +75,7 @@ impl<'a> Target<'a> {
         &mut self,
         policy: WorkloadNetworkPolicy,
     ) -> Result<Resource, CommandError> {
-        let (mut object, mut findings) = (Resource::from(policy), Vec::new());
+        let (mut object, mut warnings) = (Resource::from(policy), Vec::new());
         if self.is_portable {
             object = self
                 .mapping
@@ -93,13 +88,13 @@ impl<'a> Target<'a> {
                 ))
                 .with_hint("select one namespace with -n"));
             }
-            findings
+            warnings
                 .extend(bind_to_cluster(&mut object, self.index).into_iter().map(str::to_owned));
-            findings.extend(private_addresses(self.index, &object).iter().map(|block| {
+            warnings.extend(private_addresses(self.index, &object).iter().map(|block| {
                 format!("the private address {block} stays; check that it is right for the target")
             }));
             if object.backend() == Backend::Istio && self.mapping.namespaces.is_empty() {
-                findings.push(
+                warnings.push(
                     "principals name their namespace, so moving them needs --map-namespace"
                         .to_owned(),
                 );
@@ -117,13 +112,10 @@ impl<'a> Target<'a> {
             && self.index.workload_labels(&namespace.as_str().into()).next().is_none()
             && !misfits.contains(&Misfit::Namespace(namespace.clone()));
         if is_unchecked && self.has_objects {
-            let text = format!(
-                "no selector was checked, because the objects have no workload in {namespace}; add its manifests with -f, or name the target's namespace with --map-namespace"
-            );
-            self.misfits.insert(text.clone());
-            findings.push(text);
+            self.has_misfit = true;
+            warnings.push(format!("no selector was checked, because the objects have no workload in {namespace}; add its manifests with -f, or name the target's namespace with --map-namespace"));
         } else if is_unchecked {
-            findings.push(
+            warnings.push(
                 "no selector was checked; give the target's objects with --cluster-state"
                     .to_owned(),
             );
@@ -136,41 +128,33 @@ impl<'a> Target<'a> {
                 self.index.has_objects_in(&own.namespace) && !self.index.has_workload(&own)
             })
         {
-            findings.push("no workload has the name in spec.targetRef there".to_owned());
+            warnings.push("no workload has the name in spec.targetRef there".to_owned());
         }
-        if self.is_portable {
-            self.misfits.extend(misfits.iter().map(describe));
-        }
-        for finding in misfits.iter().map(describe).chain(findings) {
-            self.findings
-                .entry(finding)
+        self.has_misfit |= !misfits.is_empty();
+        for warning in misfits.iter().map(describe).chain(warnings) {
+            self.warnings
+                .entry(warning)
                 .or_default()
                 .push(output::policy_name(&object.key(), true));
         }
         Ok(object)
     }
 
-    /// Reports the findings. Fails if a policy does not fit.
-    pub(super) fn finish(&self) -> Result<(), CommandError> {
-        for (finding, policies) in &self.findings {
-            let level = if self.misfits.contains(finding) { "error" } else { "note" };
-            let policies = output::list_some(policies, 3);
-            report(&escaped(&format!("{level}: {finding}\n  in {policies}")));
+    /// Prints the warnings.
+    pub(super) fn finish(self) -> Exit {
+        for (warning, policies) in self.warnings {
+            report(&escaped(&format!(
+                "warning: {warning}\n  in {}",
+                output::list_some(policies, 3)
+            )));
         }
-        if !self.misfits.is_empty() {
-            return Err(CommandError::negative(
-                "nothing was exported: the policies do not fit the target",
-            )
-            .with_hint("follow the steps above, and repeat the command"));
-        }
-
         let Mapping { namespaces, labels, used } = &self.mapping;
         for old in namespaces.keys().chain(labels.keys()).filter(|old| !used.contains(*old)) {
-            let text =
-                format!("note: no exported policy has {old}, so its mapping changed nothing");
-            report(&escaped(&text));
+            report(&escaped(&format!(
+                "warning: no exported policy has {old}, so its mapping changed nothing"
+            )));
         }
-        Ok(())
+        if self.is_portable && self.has_misfit { Exit::Negative } else { Exit::Done }
     }
 }
 

@@ -1,4 +1,4 @@
-//! Each check of the preflight, as a table or as JSON.
+//! Prints the preflight.
 
 use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_api::Mode;
@@ -6,7 +6,8 @@ use netenf_store::ResourceKey;
 use netenf_workflow::Plan;
 use serde::Serialize;
 
-use crate::output::{self, colored, escaped, wrapped};
+use crate::error::CommandError;
+use crate::output::{self, Items, JsonFormat, colored, escaped, print, wrapped};
 
 /// The checks of one policy in `-o json`.
 #[derive(Serialize)]
@@ -26,8 +27,15 @@ struct CheckJson<'a> {
     details: &'a [String],
 }
 
-/// The checks of all policies as a table.
-pub(super) fn text(plan: &Plan) -> String {
+/// Prints the checks of all policies, as a table or as JSON.
+pub(super) fn print_preflight(
+    plan: &Plan,
+    mode: Mode,
+    format: Option<JsonFormat>,
+) -> Result<(), CommandError> {
+    if format == Some(JsonFormat::Json) {
+        return print(&output::json(&Items { items: items_json(plan, mode) })?);
+    }
     let names = || plan.checks.iter().map(|(key, _)| escaped(&key.name));
     let all = plan.checks.iter().flat_map(|(_, checks)| checks);
     let messages = all.map(|item| item.message.chars().count());
@@ -42,7 +50,7 @@ pub(super) fn text(plan: &Plan) -> String {
             text.extend(item.details.iter().map(|detail| format!("  - {}\n", escaped(detail))));
         }
     }
-    text
+    print(&text)
 }
 
 /// The checks of each policy.
@@ -69,17 +77,17 @@ fn object_json<'a>(key: &'a ResourceKey, checks: &'a [Check], mode: Mode) -> Pre
 fn result_name(result: CheckResult) -> &'static str {
     match result {
         CheckResult::Pass => "pass",
-        CheckResult::Note => "note",
+        CheckResult::Warn => "warn",
         CheckResult::Fail => "fail",
         CheckResult::Accepted => "accepted",
     }
 }
 
 /// The word for a result in its colour, filled to `width`.
-fn result_text(result: CheckResult, word: &str, width: usize) -> String {
+pub(super) fn result_text(result: CheckResult, word: &str, width: usize) -> String {
     let color = match result {
         CheckResult::Pass => 32,
-        CheckResult::Note | CheckResult::Accepted => 33,
+        CheckResult::Warn | CheckResult::Accepted => 33,
         CheckResult::Fail => 31,
     };
     colored(color, &format!("{word:<width$}"))

@@ -1,5 +1,5 @@
-//! Checks what the network plugin, the mesh and other policies of the cluster do to a policy. Each
-//! check is only listed if it finds something.
+//! Warnings about what the network plugin, the mesh and other policies of the cluster do to a
+//! policy. Each is only listed if it applies.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ mod linkerd;
 mod tunnel;
 mod waypoint;
 
-/// How many details of a check are listed.
+/// How many details of a warning are listed.
 pub(super) const MAX_DETAILS: usize = 10;
 
 /// Checks policies with the cluster's objects.
@@ -50,7 +50,7 @@ impl<'a> ClusterChecks<'a> {
         }
     }
 
-    /// The checks of `object`, which is among the promoted policies.
+    /// The warnings about `object`, which is among the promoted policies.
     pub fn run(&self, object: &Resource) -> Vec<Check> {
         let key = object.key();
         let policy = network_policy(object);
@@ -81,13 +81,14 @@ impl<'a> ClusterChecks<'a> {
         details.extend(others.iter().map(|name| format!("the policy also applies to {name}")));
         if missed == 0 {
             let message = "other workloads that the selector of the policy matches";
-            return finding(CheckName::Selectors, message, details).map(Check::into_note);
+            return warning(CheckName::Selectors, message, details);
         }
         let check =
-            finding(CheckName::Selectors, "workloads whose pods the selectors miss", details)?;
+            warning(CheckName::Selectors, "workloads whose pods the selectors miss", details)?;
         let hint = "correct the selectors, learn again with the current pods, or accept with \
                     --accept selectors";
         Some(Check {
+            result: CheckResult::Fail,
             message: format!("workloads whose pods the selectors miss: {missed}"),
             hint: Some(hint.into()),
             ..check
@@ -137,9 +138,7 @@ impl<'a> ClusterChecks<'a> {
         details.extend(api_server.map(|item| {
             format!("the API server [{}]: {}", shown_id(object, item), NextStep::of(object, item))
         }));
-        // The connections that this cuts are questions of their own.
-        let message = "peers that Cilium does not match by address";
-        finding(CheckName::Addresses, message, details).map(Check::into_note)
+        warning(CheckName::Addresses, "peers that Cilium does not match by address", details)
     }
 
     fn count_unmatched(&self, kind: &str, cidr: &IpNet, except: &[IpNet]) -> usize {
@@ -167,9 +166,7 @@ impl<'a> ClusterChecks<'a> {
                 }));
             }
         }
-        let message = "selected workloads on the host's network";
-        let hint = "policies treat these pods as their nodes, so use rules for the nodes";
-        Check::listing(CheckName::HostNetwork, message, details, hint)
+        warning(CheckName::HostNetwork, "selected workloads on the host's network", details)
     }
 
     /// Rules for clients outside the cluster whose addresses a Service may hide.
@@ -193,7 +190,7 @@ impl<'a> ClusterChecks<'a> {
             )
         });
         let message = "Services that may replace the address of a client by that of a node";
-        Check::listing(CheckName::Clients, message, details.collect(), "do what each line says")
+        warning(CheckName::Clients, message, details.collect())
     }
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
@@ -210,9 +207,7 @@ impl<'a> ClusterChecks<'a> {
             let waypoint = waypoint::locked_out(policy, &namespace, [&own.labels, &labels])?;
             Some(format!("calls of {} through {waypoint} would be denied", own.name()))
         });
-        let message = "workloads whose waypoint has no rule";
-        let hint = "allow the service account of the waypoint";
-        Check::listing(CheckName::Waypoint, message, details.collect(), hint)
+        warning(CheckName::Waypoint, "workloads whose waypoint has no rule", details.collect())
     }
 
     /// The policies of applications that would keep the pods open, since a sync restores their selectors.
@@ -230,7 +225,7 @@ impl<'a> ClusterChecks<'a> {
             (self.index.updated_application_policy(object, others()) != Some(wanted))
                 .then(|| format!("{object}, which {tool} manages"))
         });
-        let check = finding(
+        let check = warning(
             CheckName::Open,
             "policies that keep these pods open after each sync",
             details.collect(),
@@ -249,9 +244,11 @@ impl<'a> ClusterChecks<'a> {
         let policies =
             policies.filter(|one| one.namespace.as_deref().is_none_or(|own| own == namespace));
         let details = policies.map(ToString::to_string).collect();
-        let message = "other policies that also decide and are not evaluated";
-        let hint = "check yourself what they allow and deny";
-        Check::listing(CheckName::Policies, message, details, hint)
+        warning(
+            CheckName::Policies,
+            "other policies that also decide and are not evaluated",
+            details,
+        )
     }
 }
 
@@ -304,14 +301,14 @@ fn direction_name(direction: Direction) -> &'static str {
     }
 }
 
-/// A failed check with its details, of which only the first are listed; `None` without any.
-pub(super) fn finding(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
+/// A warning with its details, of which only the first are listed; `None` without any.
+pub(super) fn warning(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
     let details = first_details(details);
     if details.is_empty() {
         return None;
     }
-    Some(Check { name, result: CheckResult::Fail, message, hint: None, details })
+    Some(Check { name, result: CheckResult::Warn, message, hint: None, details })
 }
 
 /// The first details, and a line that counts the others.

@@ -45,7 +45,8 @@ fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
         index: &Index::default(),
         dns: None,
         egress: None,
-        has_files: false,
+        cluster_state: &[],
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -230,7 +231,8 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
         index: &Index::default(),
         dns: None,
         egress: None,
-        has_files: false,
+        cluster_state: &[],
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -295,7 +297,8 @@ fn a_recording_of_the_required_time_passes(
         index: &Index::default(),
         dns: None,
         egress: None,
-        has_files: false,
+        cluster_state: &[],
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -313,7 +316,7 @@ const LOSSES: &str = r#"[{"node": "n1", "reason": "LostEvents (ring buffer)", "l
 #[case::with_losses(
     LOSSES,
     Some(90_000),
-    CheckResult::Note,
+    CheckResult::Warn,
     "window 25h >= 24h, but with 2 gaps (7 events lost)"
 )]
 #[case::short("[]", Some(3_600), CheckResult::Fail, "window 1h < 24h")]
@@ -365,7 +368,8 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
         index: &Index::default(),
         dns: None,
         egress: None,
-        has_files: false,
+        cluster_state: &[],
+        other_flags: &[],
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: Some(&reach),

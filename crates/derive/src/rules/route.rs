@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use netenf_api::Direction;
 use serde_json::Value;
 
 use super::ingress_controller;
@@ -9,7 +10,7 @@ use crate::address;
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::{Finding, FindingKind, Risk};
+use crate::finding::{Finding, FindingKind};
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
 use crate::peer::EdgeEnd;
@@ -85,7 +86,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
 /// Reports the calls to a host of the routes. The internet, which a boundary can open, has neither
 /// the controller's pods nor a private address.
 pub(super) fn report_own_hosts(compiler: &mut Compiler<'_, '_>) {
-    if !compiler.options.closes_egress() {
+    if !compiler.options.default_deny.directions().contains(&Direction::Egress) {
         return;
     }
     for (client, host) in std::mem::take(&mut compiler.own_host_clients) {
@@ -284,6 +285,6 @@ fn report_mesh_route(compiler: &mut Compiler<'_, '_>, route: &Document) {
         destinations(route).into_iter().map(|(_, host, _)| first_part(&host)).chain(backends);
     for host in hosts.filter(|host| !own.contains(host)) {
         let message = format!("it sends clients in the mesh to {host}; declare them in an intent");
-        compiler.report_risk(Risk::Inside, FindingKind::Undeclared, route.describe(), message);
+        compiler.report(FindingKind::Undeclared, route.describe(), message);
     }
 }

@@ -20,7 +20,6 @@ impl Overview {
             joined.window = overview.window;
             joined.unread.extend(overview.unread);
             joined.notes.extend(overview.notes);
-            joined.exposures.extend(overview.exposures);
             let namespaces = overview.namespaces.into_iter();
             joined.namespaces.extend(
                 namespaces

@@ -96,7 +96,6 @@ pub(crate) fn with_input<T>(
         attempts: &[],
         timeline: &Timeline::AgentUntil(0),
         has_all_edges: true,
-        lists_undeclared: false,
         is_installed: false,
         usage: None,
         denials: &[],

@@ -101,7 +101,7 @@ impl Inventory {
                     )
                     .with_hint(advice![
                         "see what proposals would deny with ",
-                        Subcommand::Promote.with(["namespace/NAME", "--protect", "--dry-run"])
+                        Subcommand::Diff.with(["--against-traffic"])
                     ]));
                 }
                 _ => {}

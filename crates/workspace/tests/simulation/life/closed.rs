@@ -9,11 +9,10 @@ use netenf_proposals::lifecycle::{DemotionTarget, Resource, Stored};
 use netenf_proposals::protection::Scope;
 use netenf_proposals::render::learned_direction;
 use netenf_workflow::{Plan, StoreView as _};
-use netenf_workspace::step::{self, Targets};
+use netenf_workspace::step;
 
 use super::Life;
-use super::command::plan_of;
-use crate::world::{DEPLOYMENTS, LATER, NAMESPACE, Plugin, labels};
+use crate::world::{DEPLOYMENTS, LATER, Plugin, labels};
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Opening {
@@ -35,21 +34,19 @@ impl Life {
         if selected.is_empty() {
             return;
         }
-        let targets = Targets::objects(selected.iter().map(|stored| stored.object.key()));
-        let target = targets.in_namespace(NAMESPACE);
         match opening {
             // In a folder, the files are the policies.
             Opening::Git if self.setup.is_folder => {}
             Opening::Demote => {
-                let plan =
-                    plan_of(step::demote(&command.session, &[target], DemotionTarget::Monitor));
+                let target = Some(DemotionTarget::Monitor);
+                let plan = step::demote(&command.session, &selected, None, target).unwrap();
                 self.write(command, plan);
             }
             Opening::Suspend => {
-                let plan = plan_of(step::suspend(&command.session, &[target], None));
+                let plan = step::suspend(&command.session, &selected, None).unwrap();
                 assert!(!plan.has_errors(), "the way back works: {:?}", plan.follow_ups);
                 self.write(command, plan);
-                self.resume(&targets);
+                self.resume();
             }
             Opening::Git => {
                 for mut policy in
