@@ -1108,7 +1108,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__apply)
-            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --accept --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --direction --internet --default-deny --accept --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --form --settle --wait --scheduling-gates --force-conflicts --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -1163,7 +1163,11 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --scope)
-                    COMPREPLY=($(compgen -W "workload application" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "application workload" -- "${cur}"))
+                    return 0
+                    ;;
+                --direction)
+                    COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
                 --internet)
@@ -1172,6 +1176,10 @@ _kubectl__netenf() {
                     ;;
                 --default-deny)
                     COMPREPLY=($(compgen -W "both ingress egress none" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "unread unrendered isolated uncovered blocked open running replaced secrets" -- "${cur}"))
                     return 0
                     ;;
                 --unknown-clients)
@@ -1220,10 +1228,6 @@ _kubectl__netenf() {
                     ;;
                 --form)
                     COMPREPLY=($(compgen -W "native protect" -- "${cur}"))
-                    return 0
-                    ;;
-                --accept)
-                    COMPREPLY=($(compgen -W "running replaced isolated uncovered unrendered secrets blocked" -- "${cur}"))
                     return 0
                     ;;
                 --settle)
@@ -2340,7 +2344,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__confirm)
-            opts="-l -n -A -s -v -h --direction --namespace-selector --all --wait --output-dir --dry-run --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -n -A -s -v -h --direction --all --wait --accept --output-dir --dry-run --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2350,12 +2354,12 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
-                --namespace-selector)
+                --wait)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --wait)
-                    COMPREPLY=($(compgen -f "${cur}"))
+                --accept)
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint" -- "${cur}"))
                     return 0
                     ;;
                 --output-dir)
@@ -2557,7 +2561,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__demote)
-            opts="-y -k -l -n -A -s -v -h --direction --namespace-selector --all --to --suspend --yes --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-y -k -l -n -A -s -v -h --direction --all --to --suspend --yes --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2565,10 +2569,6 @@ _kubectl__netenf() {
             case "${prev}" in
                 --direction)
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
-                    return 0
-                    ;;
-                --namespace-selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --to)
@@ -2818,7 +2818,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__derive)
-            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --internet --default-deny --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --against --fail-on --form --order-for --strict --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -o -n -A -s -v -h --filename --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --scope --direction --internet --default-deny --accept --unknown-clients --allow-hints --namespaces --cluster-domain --dns --api-server --webhook-clients --nodes --monitoring --ingress-controller --node-port-clients --internal-clients --running --read-secrets --cluster-state --from-cluster --save --explain --form --order-for --dry-run --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -2873,7 +2873,11 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --scope)
-                    COMPREPLY=($(compgen -W "workload application" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "application workload" -- "${cur}"))
+                    return 0
+                    ;;
+                --direction)
+                    COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
                 --internet)
@@ -2882,6 +2886,10 @@ _kubectl__netenf() {
                     ;;
                 --default-deny)
                     COMPREPLY=($(compgen -W "both ingress egress none" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "unread unrendered isolated uncovered blocked open running replaced secrets" -- "${cur}"))
                     return 0
                     ;;
                 --unknown-clients)
@@ -2932,16 +2940,8 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --against)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                --fail-on)
-                    COMPREPLY=($(compgen -W "any blocked" -- "${cur}"))
-                    return 0
-                    ;;
                 --form)
-                    COMPREPLY=($(compgen -W "native monitor protect proposal intent compact helm" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "compact native monitor protect proposal intent helm" -- "${cur}"))
                     return 0
                     ;;
                 --order-for)
@@ -3143,7 +3143,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__diff)
-            opts="-l -k -o -n -A -s -v -h --selector --direction --base --against-traffic --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-l -k -o -n -A -s -v -h --selector --direction --base --connectivity --draft --delete --fail-on --input-file --provider --strict --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --assume-protect --output --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -3677,30 +3677,22 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__export)
-            opts="-l -f -k -n -A -s -v -h --selector --direction --namespace-selector --form --assume-protect --portable --map-namespace --map-label --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --output-dir --into --dns-proxy --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -l -n -A -s -v -h --direction --form --assume-protect --accept --portable --map-namespace --map-label --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --output-dir --dns-proxy --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                -l)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --direction)
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
                     return 0
                     ;;
-                --namespace-selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --form)
                     COMPREPLY=($(compgen -W "native wnp compact helm" -- "${cur}"))
+                    return 0
+                    ;;
+                --accept)
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint" -- "${cur}"))
                     return 0
                     ;;
                 --map-namespace)
@@ -3767,7 +3759,11 @@ _kubectl__netenf() {
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
-                --into)
+                --selector)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -l)
                     COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
@@ -5412,7 +5408,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__install)
-            opts="-y -n -A -s -v -h --image --provider --enforce --sockets --values --set --yes --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-y -n -A -s -v -h --image --provider --enforce --sockets --open-cluster --values --set --yes --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6588,7 +6584,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__promote)
-            opts="-k -f -y -o -l -n -A -s -v -h --direction --namespace-selector --all --scope --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --filename --min-window --quiet-period --accept --all-checks --deny-uncovered --deny-all --skip-monitor --revert-after --skip-failed --recheck --default-deny --no-default-deny --dns-proxy --future-targets --resume --output-dir --yes --dry-run --output --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-k -f -y -o -l -n -A -s -v -h --direction --all --scope --monitor --protect --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --filename --min-window --quiet-period --accept --all-checks --deny-uncovered --revert-after --no-default-deny --dns-proxy --future-targets --resume --output-dir --yes --dry-run --output --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
@@ -6596,10 +6592,6 @@ _kubectl__netenf() {
             case "${prev}" in
                 --direction)
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
-                    return 0
-                    ;;
-                --namespace-selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --scope)
@@ -6671,7 +6663,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint" -- "${cur}"))
                     return 0
                     ;;
                 --deny-uncovered)
@@ -6889,26 +6881,14 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__prune)
-            opts="-l -f -k -n -A -s -v -h --selector --direction --namespace-selector --all --unused-for --revert-after --accept --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-f -k -l -n -A -s -v -h --direction --all --unused-for --revert-after --accept --cluster-state --kustomize --chart --release --chart-version --values --set --render --fetch-charts --exclude --environment --enforcer --cluster-domain --dry-run --selector --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0
             fi
             case "${prev}" in
-                --selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
-                -l)
-                    COMPREPLY=($(compgen -f "${cur}"))
-                    return 0
-                    ;;
                 --direction)
                     COMPREPLY=($(compgen -W "ingress egress" -- "${cur}"))
-                    return 0
-                    ;;
-                --namespace-selector)
-                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --unused-for)
@@ -6920,7 +6900,7 @@ _kubectl__netenf() {
                     return 0
                     ;;
                 --accept)
-                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds" -- "${cur}"))
+                    COMPREPLY=($(compgen -W "window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint" -- "${cur}"))
                     return 0
                     ;;
                 --cluster-state)
@@ -6977,6 +6957,14 @@ _kubectl__netenf() {
                     ;;
                 --dry-run)
                     COMPREPLY=($(compgen -W "client server" -- "${cur}"))
+                    return 0
+                    ;;
+                --selector)
+                    COMPREPLY=($(compgen -f "${cur}"))
+                    return 0
+                    ;;
+                -l)
+                    COMPREPLY=($(compgen -f "${cur}"))
                     return 0
                     ;;
                 --dir)
@@ -8163,7 +8151,7 @@ _kubectl__netenf() {
             return 0
             ;;
         kubectl__subcmd__netenf__subcmd__uninstall)
-            opts="-y -n -A -s -v -h --yes --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
+            opts="-y -n -A -s -v -h --yes --open-cluster --dry-run --dir --namespace --all-namespaces --timeout --color --kubeconfig --context --cluster --user --server --as --as-group --as-uid --as-user-extra --token --username --password --client-certificate --client-key --certificate-authority --tls-server-name --insecure-skip-tls-verify --request-timeout --warnings-as-errors --v --agent-namespace --source-namespace --read-secret --direct --cache-dir --disable-compression --help"
             if [[ ${cur} == -* || ${COMP_CWORD} -eq 2 ]] ; then
                 COMPREPLY=( $(compgen -W "${opts}" -- "${cur}") )
                 return 0

@@ -68,14 +68,14 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "learn
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "diff" -d 'Show what promoting would allow, or what a draft would deny'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "review" -d 'Decide on connections, and take namespaces to protect mode, in a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "promote" -d 'Give a namespace or a workload policies that monitor, and then protect'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "demote" -d 'Stop blocking: return policies to monitor mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_needs_command" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'
@@ -129,7 +129,7 @@ gke\t'GKE: network policy log'
 aws\t'EKS: log of the network policy agent'
 envoy\t'Istio sidecars: access log of Envoy'
 plain\t'Any other source, as JSON Lines or CSV'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted' -r -f -a "low\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l fail-on -d 'Exit with 1 if there is a finding of this severity or a higher one that is not accepted, and with 3 if a policy or a change cannot be evaluated' -r -f -a "low\t''
 medium\t''
 high\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l base -d 'What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)' -r -F
@@ -177,7 +177,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l assume-protect -d 'Evaluate monitoring policies and proposals as if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l from-cluster -d 'Lay the files over the objects of the kubeconfig\'s cluster, which show the pods that they lack'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l all -d 'List every finding by itself, also the low ones and the rules that no manifest declares'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand audit" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -385,13 +385,24 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
-application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l scope -d 'What the policies protect' -r -f -a "application\t'The boundary of each release, kustomization or namespace; the inside stays open'
+workload\t'Each workload, with only its declared connections'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l direction -d 'What is closed; by default ingress, and with --scope workload both directions' -r -f -a "ingress\t'Only ingress'
+egress\t'Egress too'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internet -d 'With --direction egress, who may reach the internet: [KIND/]NAME, all or none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l default-deny -d 'With --scope workload, the directions that are denied for all pods; by default both' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l accept -d 'Go on although these checks find gaps' -r -f -a "unread\t'A document cannot be read, or you may not list some objects of the cluster'
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
+isolated\t'Pods get no rules, and would be blocked'
+uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
+blocked\t'The derived policies deny a connection that they were written for, or that the agent has seen'
+open\t'Another policy allows what the derived ones deny'
+running\t'With apply: workloads that run already get their first policies'
+replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
+secrets\t'With apply: the chart generates new values for Secrets that exist'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
@@ -406,21 +417,18 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l internal-clients -d 'Who may use internal load balancers' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l cluster-state -d 'File or folder with the cluster\'s objects, which show its DNS, API server and other Services (repeatable)' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l against -d 'Compare the connections with the policies in a file or folder, or in the cluster' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l fail-on -d 'With --against, the differences for which the exit code is 1' -r -f -a "any\t'Declared connections that are blocked, and allowed ones that are not declared'
-blocked\t'Only declared connections that are blocked'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l form -d 'Kind of objects to print; by default compact, and native with -o json or --order-for' -r -f -a "compact\t'NetworkPolicy or CiliumNetworkPolicy, short and with comments'
+native\t'The same objects, one for each workload and direction'
 monitor\t'WorkloadNetworkPolicy in monitor mode, which the agent evaluates'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces'
 proposal\t'WorkloadNetworkPolicyProposal, with evidence'
 intent\t'NetworkIntent to complete, with the unknown peers and the hints'
-compact\t'The native objects, short and with comments, for a review'
 helm\t'The compact form as a template for the application\'s chart'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l order-for -d 'Annotate the objects so that this tool applies them before workloads and hooks' -r -f -a "argo-cd\t'Sync waves, and copies for PreSync hooks'
 helm\t'Copies for pre-install and pre-upgrade hooks, also in Flux'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s o -l output -d 'Output: yaml or json for objects, json for --explain and --against' -r -f -a "yaml\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s o -l output -d 'Output: yaml or json for objects, json for --explain' -r -f -a "yaml\t''
 json\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
@@ -464,7 +472,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l from-cluster -d 'Read those objects from the cluster; this is the default if nothing else shows the enforcer'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l save -d 'Store proposals in the cluster'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l explain -d 'Print each connection with its evidence, and all findings, instead of objects'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l strict -d 'Print and store nothing, and exit with 3, if a document cannot be read'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand derive" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -491,13 +498,24 @@ node\t''
 ovn-kubernetes\t''
 weave\t''
 other\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scope -d 'What the policies protect; begin with application' -r -f -a "workload\t'Each workload, with only its declared connections'
-application\t'The boundary of each release, kustomization or namespace; the inside stays open'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internet -d 'With --scope application, who may reach the internet: [KIND/]NAME, all or none' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'Directions that are denied for all pods of the managed namespaces' -r -f -a "both\t'Ingress and egress'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l scope -d 'What the policies protect' -r -f -a "application\t'The boundary of each release, kustomization or namespace; the inside stays open'
+workload\t'Each workload, with only its declared connections'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l direction -d 'What is closed; by default ingress, and with --scope workload both directions' -r -f -a "ingress\t'Only ingress'
+egress\t'Egress too'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internet -d 'With --direction egress, who may reach the internet: [KIND/]NAME, all or none' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l default-deny -d 'With --scope workload, the directions that are denied for all pods; by default both' -r -f -a "both\t'Ingress and egress'
 ingress\t'Ingress; no egress policies are written'
 egress\t'Egress; no ingress policies are written'
 none\t'Neither; each workload still gets both of its policies'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Go on although these checks find gaps' -r -f -a "unread\t'A document cannot be read, or you may not list some objects of the cluster'
+unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
+isolated\t'Pods get no rules, and would be blocked'
+uncovered\t'A declared or guessed connection has no rule, or its client or server is unknown'
+blocked\t'The derived policies deny a connection that they were written for, or that the agent has seen'
+open\t'Another policy allows what the derived ones deny'
+running\t'With apply: workloads that run already get their first policies'
+replaced\t'With apply: a policy of the same name has rules that the derived one lacks'
+secrets\t'With apply: the chart generates new values for Secrets that exist'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l unknown-clients -d 'Who may connect to a port of a Service for which no client is declared' -r -f -a "closed\t'Nobody'
 namespace\t'The pods of its namespace'
 cluster\t'All pods'"
@@ -511,15 +529,8 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l ingress-controller -d 'What serves Ingresses, and routes whose controller is not found' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l node-port-clients -d 'Who may use node ports, host ports and external IPs' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l internal-clients -d 'Who may use internal load balancers' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native for Cilium, with Istio\'s agent and without any, otherwise protect' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l form -d 'Kind of policies; by default native, and protect with --scope workload if the agent enforces NetworkPolicies' -r -f -a "native\t'NetworkPolicy or CiliumNetworkPolicy'
 protect\t'WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l accept -d 'Apply although these checks fail' -r -f -a "running\t'Workloads that run already get their first policies, which deny all that is not declared'
-replaced\t'A policy of the same name has rules that the derived one lacks'
-isolated\t'Default-deny blocks pods that get no rules'
-uncovered\t'Declared or guessed connections have no rule, a port has no client, or a peer is unknown'
-unrendered\t'A controller installs workloads that are not rendered; their namespace gets no default-deny'
-secrets\t'The chart generates new values for Secrets that exist'
-blocked\t'The derived policies deny a connection that they were written for'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l settle -d 'Time that nodes get to program the policies, unless netenf\'s node agents enforce them' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand apply" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -705,7 +716,6 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l d
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l cache-dir -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l disable-compression -r -f -a "true\t''
 false\t''"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l against-traffic -d 'List recorded connections that the selected objects would deny if they protected'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l connectivity -d 'Compare which workloads may connect by all policies together: now and once everything protects, or with --base in the two folders'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l strict -d 'Fail on the first line that cannot be decoded'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand diff" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
@@ -931,8 +941,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand relearn" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l scope -d 'How strictly to close namespace/NAME, which remembers it; without --direction, in the directions chosen so far, or else in both' -r -f -a "namespace\t'The boundary: allow everything inside, and admit other namespaces on their ports'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l scope -d 'How strictly to close namespace/NAME, which remembers it; by default a new namespace gets the ingress boundary' -r -f -a "namespace\t'The boundary: allow everything inside, and admit other namespaces on their ports'
 workload\t'Allow each workload only its own connections'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
@@ -958,10 +967,10 @@ ovn-kubernetes\t''
 weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l filename -d 'Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s f -l filename -d 'Manifests of the next release, to check with --protect (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l min-window -d 'Minimum recorded time for --protect' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l quiet-period -d 'Time without new rules that --protect requires' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail or warn' -r -f -a "window\t''
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l accept -d 'Preflight checks to accept if they fail' -r -f -a "window\t''
 new-rules\t''
 traffic\t''
 enforcer\t''
@@ -982,9 +991,16 @@ restart\t''
 unverified\t''
 clients\t''
 unread\t''
-new-kinds\t''"
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-uncovered -d 'Uncovered connections to keep blocked: their IDs, or all' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Let the agent return to monitor mode after this time, unless you run confirm' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l revert-after -d 'Length of the trial on a cluster, instead of ten minutes; 0 skips it' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l output-dir -d 'Write the policies as manifests to this folder, and leave it to you to apply them' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -1030,23 +1046,46 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l all-checks -d 'Print every check of every policy, also those that pass'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l deny-all -d 'Protect even without any rule, which denies everything'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-monitor -d 'Protect proposals that were never in monitor mode, without a question or warning'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l skip-failed -d 'Protect the policies that pass, and list the others by cause'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l recheck -d 'Also run the preflight of policies that protect already; a dry run of only such policies always does'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l default-deny -d 'In namespaces whose workloads are all protected, also deny the traffic of future workloads'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l no-default-deny -d 'Leave the future workloads of namespace/NAME open'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l dns-proxy -d 'For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l future-targets -d 'Allow the scrapers and ingress controllers in namespace/NAME to reach all pods; change nothing else'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend, and change no mode'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l resume -d 'End a suspension by demote --suspend after the preflight, and change no mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s y -l yes -d 'Do not ask for confirmation'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand promote" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time that namespace/NAME waits for late reports of blocked connections, instead of a minute' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l wait -d 'Time to wait for late reports of blocked connections, instead of a minute' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l accept -d 'Checks to accept if they fail, such as source' -r -f -a "window\t''
+new-rules\t''
+traffic\t''
+enforcer\t''
+dns\t''
+ambient\t''
+linkerd\t''
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''
+clients\t''
+unread\t''
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l output-dir -d 'Change the manifests in this folder instead of the cluster, for you to commit' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
@@ -1091,8 +1130,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand confirm" -s h -l help -d 'Print help (see more with \'--help\')'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l to -d 'State to return to; one step back by default' -r -f -a "monitor\t'Report violations without denying them'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l to -d 'State to return to' -r -f -a "monitor\t'Report violations without denying them'
 proposal\t'Turn the policy into a proposal, and learn again'"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand demote" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
@@ -1252,7 +1290,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l acknowledged -d 'Also show acknowledged violations, with a STATE column'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l exit-code -d 'Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording; exit with 3 if a violation may be missing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -s w -l watch -d 'After the list, print each change; JSON is one document per line'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l watch-only -d 'Print each change, without the list'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand violations" -l no-headers -d 'Print no column titles'
@@ -1310,12 +1348,10 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s y 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand ack" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l unused-for -d 'Recorded time without a connection after which a rule is unused' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Let the agent restore the rules of protecting policies after this time, unless you run confirm' -r
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l revert-after -d 'Length of the trial on a cluster, instead of ten minutes; 0 skips it' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
 new-rules\t''
 traffic\t''
@@ -1337,7 +1373,14 @@ restart\t''
 unverified\t''
 clients\t''
 unread\t''
-new-kinds\t''"
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s k -l kustomize -d 'Folder with a kustomization, which kubectl kustomize renders (repeatable)' -r -F
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l chart -d 'Chart that helm template renders: a folder, an archive or a reference' -r -F
@@ -1364,6 +1407,7 @@ other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dry-run -d 'Show the changes without making them' -r -f -a "client\t'Print what would be written'
 server\t'Also let the API server check it'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
@@ -1404,14 +1448,41 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand prune" -s h -l help -d 'Print help (see more with \'--help\')'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l direction -d 'Select only this direction' -r -f -a "ingress\t'Into the workload'
 egress\t'Out of the workload'"
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l namespace-selector -d 'Select all objects in the namespaces with these labels, such as team=shop' -r
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'NetworkPolicy and AuthorizationPolicy, which the cluster enforces'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l form -d 'Kind of objects to export' -r -f -a "native\t'One NetworkPolicy or AuthorizationPolicy for each policy, as the API server stores it'
 wnp\t'WorkloadNetworkPolicy, which the agent enforces'
-compact\t'The native objects, short and with comments, for a review'
+compact\t'Short NetworkPolicies or AuthorizationPolicies, with a comment for each rule'
 helm\t'The compact form as a template for the application\'s chart'"
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l accept -d 'Preflight checks to accept if they fail, as for promote' -r -f -a "window\t''
+new-rules\t''
+traffic\t''
+enforcer\t''
+dns\t''
+ambient\t''
+linkerd\t''
+selectors\t''
+endpoints\t''
+sidecar\t''
+declared\t''
+unseen\t''
+stale\t''
+open\t''
+blocked\t''
+unattributed\t''
+source\t''
+restart\t''
+unverified\t''
+clients\t''
+unread\t''
+new-kinds\t''
+monitor\t''
+future-targets\t''
+secrets\t''
+unknown\t''
+policies\t''
+host-network\t''
+waypoint\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-namespace -d 'Rename a namespace, and put manifests without one into the new one; implies --portable (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l map-label -d 'Replace a value of all labels, or of one; implies --portable (repeatable)' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s f -l cluster-state -d 'File or folder with the cluster\'s objects; - is standard input (repeatable)' -r -F
@@ -1439,7 +1510,7 @@ weave\t''
 other\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l cluster-domain -d 'DNS domain of the cluster; by default cluster.local' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l output-dir -d 'Folder for the files and a kustomization.yaml, or the chart for --form helm; by default the objects are printed' -r -F
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l into -d 'Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it' -r -F
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s l -l selector -d 'Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dir -d 'Folder that holds the proposals and policies as YAML files' -r -f -a "(__fish_complete_directories)"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -s n -l namespace -d 'Namespace to work in; by default that of the context, or all in a folder' -r
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l timeout -d 'How long a command waits for the agent\'s answer; 0s does not wait [default: 30s, for install 5m, for get and diff 2s]' -r
@@ -1475,7 +1546,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l assume-protect -d 'Also export monitoring policies and proposals, as if they protected'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there, or the namespace has no workload there'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l portable -d 'Write policies that can move to another namespace, with the DNS and API server of --cluster-state; fails if a selector matches nothing there, or the namespace has no workload there'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l render -d 'Render the kustomizations and charts in a folder, with kubectl and helm'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l fetch-charts -d 'Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand export" -l dns-proxy -d 'Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all'
@@ -1903,6 +1974,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l enforce -d 'Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l sockets -d 'Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l open-cluster -d 'Upgrade although the node agents stop enforcing policies, which then block nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s y -l yes -d 'Use the certificates of Goldmane or Hubble Relay without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand install" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
@@ -1944,6 +2016,7 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l disable-compression -r -f -a "true\t''
 false\t''"
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s y -l yes -d 'Do not ask for confirmation'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l open-cluster -d 'Uninstall although the policies that the node agents enforce then block nothing'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s A -l all-namespaces -d 'Work in all namespaces and ignore -n'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -l read-secret -d 'If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand uninstall" -s h -l help -d 'Print help (see more with \'--help\')'
@@ -2216,14 +2289,14 @@ complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and 
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "derive" -d 'Derive policies from manifests, before there is any traffic'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "apply" -d 'Apply manifests with their derived policies, policies first'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "get" -d 'List proposals and policies'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what protecting would have denied'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "diff" -d 'Show what promoting would allow, or what a draft would deny'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "review" -d 'Decide on connections, and take namespaces to protect mode, in a terminal'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "allow" -d 'Allow a connection that is blocked, or would be blocked in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ignore" -d 'Set a proposal aside, so that it is only promoted by name'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "relearn" -d 'Delete a proposal, so that it is learned again from new traffic'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Turn proposals into policies that monitor or protect'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "promote" -d 'Give a namespace or a workload policies that monitor, and then protect'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "confirm" -d 'End the trial of protect mode, and keep the policies in force'
-complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Take a policy one step back: from protect to monitor, or from monitor to a proposal'
+complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "demote" -d 'Stop blocking: return policies to monitor mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "violations" -d 'List connections that policies deny, or would deny in protect mode'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "ack" -d 'Keep a connection blocked on purpose, so that it is no longer reported'
 complete -c kubectl-netenf -n "__fish_kubectl_netenf_using_subcommand help; and not __fish_seen_subcommand_from audit map learn derive apply get diff review allow ignore relearn promote confirm demote violations ack prune export history rollback check explain flows status install uninstall completion options version reference man __complete help" -f -a "prune" -d 'Remove rules that are unused, or whose peer no longer exists'

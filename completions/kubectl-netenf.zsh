@@ -89,7 +89,7 @@ gke\:"GKE\: network policy log"
 aws\:"EKS\: log of the network policy agent"
 envoy\:"Istio sidecars\: access log of Envoy"
 plain\:"Any other source, as JSON Lines or CSV"))' \
-'--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted]:SEVERITY:(low medium high)' \
+'--fail-on=[Exit with 1 if there is a finding of this severity or a higher one that is not accepted, and with 3 if a policy or a change cannot be evaluated]:SEVERITY:(low medium high)' \
 '*--base=[What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)]:PLACE:_files' \
 '--unused-for=[Recorded time after which a rule that was used before is reported as unused]:TIME:_default' \
 '-o+[Output\: text, json, markdown (for a pull request) or sarif (for code scanning)]:FORMAT:(text json markdown sarif)' \
@@ -133,7 +133,7 @@ never\:"Never"))' \
 '--assume-protect[Evaluate monitoring policies and proposals as if they protected]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '(--cluster-state)--from-cluster[Lay the files over the objects of the kubeconfig'\''s cluster, which show the pods that they lack]' \
-'--all[List every finding by itself, also the low ones]' \
+'--all[List every finding by itself, also the low ones and the rules that no manifest declares]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -323,13 +323,24 @@ _arguments "${_arguments_options[@]}" : \
 '*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
-'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
-application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
-'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
-'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+'--scope=[What the policies protect]:SCOPE:((application\:"The boundary of each release, kustomization or namespace; the inside stays open"
+workload\:"Each workload, with only its declared connections"))' \
+'--direction=[What is closed; by default ingress, and with --scope workload both directions]:DIRECTION:((ingress\:"Only ingress"
+egress\:"Egress too"))' \
+'*--internet=[With --direction egress, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
+'(--direction)--default-deny=[With --scope workload, the directions that are denied for all pods; by default both]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
+'*--accept=[Go on although these checks find gaps]:CHECKS:((unread\:"A document cannot be read, or you may not list some objects of the cluster"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
+isolated\:"Pods get no rules, and would be blocked"
+uncovered\:"A declared or guessed connection has no rule, or its client or server is unknown"
+blocked\:"The derived policies deny a connection that they were written for, or that the agent has seen"
+open\:"Another policy allows what the derived ones deny"
+running\:"With apply\: workloads that run already get their first policies"
+replaced\:"With apply\: a policy of the same name has rules that the derived one lacks"
+secrets\:"With apply\: the chart generates new values for Secrets that exist"))' \
 '--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
@@ -344,22 +355,19 @@ cluster\:"All pods"))' \
 '*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
 '*--cluster-state=[File or folder with the cluster'\''s objects, which show its DNS, API server and other Services (repeatable)]:PLACE:_files' \
-'--against=[Compare the connections with the policies in a file or folder, or in the cluster]:PLACE|cluster:_files' \
-'--fail-on=[With --against, the differences for which the exit code is 1]:WHAT:((any\:"Declared connections that are blocked, and allowed ones that are not declared"
-blocked\:"Only declared connections that are blocked"))' \
-'--form=[Kind of objects to print]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces"
+'--form=[Kind of objects to print; by default compact, and native with -o json or --order-for]:FORM:((compact\:"NetworkPolicy or CiliumNetworkPolicy, short and with comments"
+native\:"The same objects, one for each workload and direction"
 monitor\:"WorkloadNetworkPolicy in monitor mode, which the agent evaluates"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces"
 proposal\:"WorkloadNetworkPolicyProposal, with evidence"
 intent\:"NetworkIntent to complete, with the unknown peers and the hints"
-compact\:"The native objects, short and with comments, for a review"
 helm\:"The compact form as a template for the application'\''s chart"))' \
-'(--against --explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
+'(--explain --save)--order-for=[Annotate the objects so that this tool applies them before workloads and hooks]:TOOL:((argo-cd\:"Sync waves, and copies for PreSync hooks"
 helm\:"Copies for pre-install and pre-upgrade hooks, also in Flux"))' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
-'-o+[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
-'--output=[Output\: yaml or json for objects, json for --explain and --against]:FORMAT:(yaml json)' \
+'-o+[Output\: yaml or json for objects, json for --explain]:FORMAT:(yaml json)' \
+'--output=[Output\: yaml or json for objects, json for --explain]:FORMAT:(yaml json)' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -400,9 +408,8 @@ never\:"Never"))' \
 '(--cluster-state)--running[Derive from the workloads that run in the cluster too; this is the default without manifests]' \
 '--read-secrets[Also read the Secrets of those workloads'\'' namespaces, for the hosts in them]' \
 '(--cluster-state)--from-cluster[Read those objects from the cluster; this is the default if nothing else shows the enforcer]' \
-'(--against --cluster-state)--save[Store proposals in the cluster]' \
-'(--against)--explain[Print each connection with its evidence, and all findings, instead of objects]' \
-'--strict[Print and store nothing, and exit with 3, if a document cannot be read]' \
+'(--cluster-state)--save[Store proposals in the cluster]' \
+'--explain[Print each connection with its evidence, and all findings, instead of objects]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -424,13 +431,24 @@ _arguments "${_arguments_options[@]}" : \
 '*--exclude=[File or folder to leave out, by name or by path; * and ** are wildcards (repeatable)]:PATTERN:_default' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
-'--scope=[What the policies protect; begin with application]:SCOPE:((workload\:"Each workload, with only its declared connections"
-application\:"The boundary of each release, kustomization or namespace; the inside stays open"))' \
-'*--internet=[With --scope application, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
-'--default-deny=[Directions that are denied for all pods of the managed namespaces]:DIRECTIONS:((both\:"Ingress and egress"
+'--scope=[What the policies protect]:SCOPE:((application\:"The boundary of each release, kustomization or namespace; the inside stays open"
+workload\:"Each workload, with only its declared connections"))' \
+'--direction=[What is closed; by default ingress, and with --scope workload both directions]:DIRECTION:((ingress\:"Only ingress"
+egress\:"Egress too"))' \
+'*--internet=[With --direction egress, who may reach the internet\: \[KIND/\]NAME, all or none]:WORKLOADS:_default' \
+'(--direction)--default-deny=[With --scope workload, the directions that are denied for all pods; by default both]:DIRECTIONS:((both\:"Ingress and egress"
 ingress\:"Ingress; no egress policies are written"
 egress\:"Egress; no ingress policies are written"
 none\:"Neither; each workload still gets both of its policies"))' \
+'*--accept=[Go on although these checks find gaps]:CHECKS:((unread\:"A document cannot be read, or you may not list some objects of the cluster"
+unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
+isolated\:"Pods get no rules, and would be blocked"
+uncovered\:"A declared or guessed connection has no rule, or its client or server is unknown"
+blocked\:"The derived policies deny a connection that they were written for, or that the agent has seen"
+open\:"Another policy allows what the derived ones deny"
+running\:"With apply\: workloads that run already get their first policies"
+replaced\:"With apply\: a policy of the same name has rules that the derived one lacks"
+secrets\:"With apply\: the chart generates new values for Secrets that exist"))' \
 '--unknown-clients=[Who may connect to a port of a Service for which no client is declared]:WHO:((closed\:"Nobody"
 namespace\:"The pods of its namespace"
 cluster\:"All pods"))' \
@@ -444,15 +462,8 @@ cluster\:"All pods"))' \
 '*--ingress-controller=[What serves Ingresses, and routes whose controller is not found]:PEER:_default' \
 '*--node-port-clients=[Who may use node ports, host ports and external IPs]:PEER:_default' \
 '*--internal-clients=[Who may use internal load balancers]:PEER:_default' \
-'--form=[Kind of policies; by default native for Cilium, with Istio'\''s agent and without any, otherwise protect]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
+'--form=[Kind of policies; by default native, and protect with --scope workload if the agent enforces NetworkPolicies]:FORM:((native\:"NetworkPolicy or CiliumNetworkPolicy"
 protect\:"WorkloadNetworkPolicy in protect mode, which the agent enforces and acknowledges"))' \
-'*--accept=[Apply although these checks fail]:CHECKS:((running\:"Workloads that run already get their first policies, which deny all that is not declared"
-replaced\:"A policy of the same name has rules that the derived one lacks"
-isolated\:"Default-deny blocks pods that get no rules"
-uncovered\:"Declared or guessed connections have no rule, a port has no client, or a peer is unknown"
-unrendered\:"A controller installs workloads that are not rendered; their namespace gets no default-deny"
-secrets\:"The chart generates new values for Secrets that exist"
-blocked\:"The derived policies deny a connection that they were written for"))' \
 '--settle=[Time that nodes get to program the policies, unless netenf'\''s node agents enforce them]:TIME:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -627,7 +638,6 @@ never\:"Never"))' \
 '--direct=[Reach the agent'\''s gRPC service at this address, without a port-forward]:HOST:PORT:_default' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
-'--against-traffic[List recorded connections that the selected objects would deny if they protected]' \
 '(-l --selector)--connectivity[Compare which workloads may connect by all policies together\: now and once everything protects, or with --base in the two folders]' \
 '--strict[Fail on the first line that cannot be decoded]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
@@ -879,8 +889,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'(--resume --future-targets)--scope=[How strictly to close namespace/NAME, which remembers it; without --direction, in the directions chosen so far, or else in both]:SCOPE:((namespace\:"The boundary\: allow everything inside, and admit other namespaces on their ports"
+'(--resume --future-targets)--scope=[How strictly to close namespace/NAME, which remembers it; by default a new namespace gets the ingress boundary]:SCOPE:((namespace\:"The boundary\: allow everything inside, and admit other namespaces on their ports"
 workload\:"Allow each workload only its own connections"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -894,13 +903,13 @@ workload\:"Allow each workload only its own connections"))' \
 '--environment=[One of the alternatives in a folder, such as production]:NAME:_default' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
-'*-f+[Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)]:PLACE:_files' \
-'*--filename=[Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)]:PLACE:_files' \
+'*-f+[Manifests of the next release, to check with --protect (repeatable)]:PLACE:_files' \
+'*--filename=[Manifests of the next release, to check with --protect (repeatable)]:PLACE:_files' \
 '--min-window=[Minimum recorded time for --protect]:TIME:_default' \
 '--quiet-period=[Time without new rules that --protect requires]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail or warn]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds)' \
+'*--accept=[Preflight checks to accept if they fail]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint)' \
 '*--deny-uncovered=[Uncovered connections to keep blocked\: their IDs, or all]:ID:_default' \
-'--revert-after=[Let the agent return to monitor mode after this time, unless you run confirm]:TIME:_default' \
+'--revert-after=[Length of the trial on a cluster, instead of ten minutes; 0 skips it]:TIME:_default' \
 '--output-dir=[Write the policies as manifests to this folder, and leave it to you to apply them]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -948,15 +957,10 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--all-checks[Print every check of every policy, also those that pass]' \
-'--deny-all[Protect even without any rule, which denies everything]' \
-'--skip-monitor[Protect proposals that were never in monitor mode, without a question or warning]' \
-'--skip-failed[Protect the policies that pass, and list the others by cause]' \
-'--recheck[Also run the preflight of policies that protect already; a dry run of only such policies always does]' \
-'(--revert-after)--default-deny[In namespaces whose workloads are all protected, also deny the traffic of future workloads]' \
-'(--default-deny)--no-default-deny[Leave the future workloads of namespace/NAME open]' \
+'--no-default-deny[Leave the future workloads of namespace/NAME open]' \
 '(--protect --resume)--dns-proxy[For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers]' \
 '(--protect --resume --dns-proxy -o --output)--future-targets[Allow the scrapers and ingress controllers in namespace/NAME to reach all pods; change nothing else]' \
-'(--monitor --protect --output-dir --deny-uncovered -o --output)--resume[End a suspension by demote --suspend, and change no mode]' \
+'(--monitor --protect --output-dir --deny-uncovered -o --output)--resume[End a suspension by demote --suspend after the preflight, and change no mode]' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -971,8 +975,8 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'--wait=[Time that namespace/NAME waits for late reports of blocked connections, instead of a minute]:TIME:_default' \
+'--wait=[Time to wait for late reports of blocked connections, instead of a minute]:TIME:_default' \
+'*--accept=[Checks to accept if they fail, such as source]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint)' \
 '--output-dir=[Change the manifests in this folder instead of the cluster, for you to commit]:DIR:_files' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
@@ -1025,8 +1029,7 @@ never\:"Never"))' \
 _arguments "${_arguments_options[@]}" : \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'--to=[State to return to; one step back by default]:STATE:((monitor\:"Report violations without denying them"
+'--to=[State to return to]:STATE:((monitor\:"Report violations without denying them"
 proposal\:"Turn the policy into a proposal, and learn again"))' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1166,7 +1169,7 @@ never\:"Never"))' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
 '--acknowledged[Also show acknowledged violations, with a STATE column]' \
-'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording]' \
+'(-w --watch --watch-only)--exit-code[Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording; exit with 3 if a violation may be missing]' \
 '-w[After the list, print each change; JSON is one document per line]' \
 '--watch[After the list, print each change; JSON is one document per line]' \
 '--watch-only[Print each change, without the list]' \
@@ -1243,14 +1246,11 @@ never\:"Never"))' \
 ;;
 (prune)
 _arguments "${_arguments_options[@]}" : \
-'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
 '--unused-for=[Recorded time without a connection after which a rule is unused]:TIME:_default' \
-'--revert-after=[Let the agent restore the rules of protecting policies after this time, unless you run confirm]:TIME:_default' \
-'*--accept=[Preflight checks to accept if they fail, as for promote]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds)' \
+'--revert-after=[Length of the trial on a cluster, instead of ten minutes; 0 skips it]:TIME:_default' \
+'*--accept=[Preflight checks to accept if they fail, as for promote]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint)' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*--cluster-state=[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
 '*-k+[Folder with a kustomization, which kubectl kustomize renders (repeatable)]:DIR:_files' \
@@ -1266,6 +1266,8 @@ egress\:"Out of the workload"))' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--dry-run=[Show the changes without making them]::client|server:((client\:"Print what would be written"
 server\:"Also let the API server check it"))' \
+'-l+[Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces]:SELECTOR:_default' \
+'--selector=[Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces]:SELECTOR:_default' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -1308,20 +1310,18 @@ never\:"Never"))' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), names of proposals and policies, one or more namespace/NAME, or the word namespaces with -l or -A:_default' \
 && ret=0
 ;;
 (export)
 _arguments "${_arguments_options[@]}" : \
-'()-l+[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
-'()--selector=[Select by the labels of the objects and of their pod selectors, such as app=web]:SELECTOR:_default' \
 '--direction=[Select only this direction]:DIRECTION:((ingress\:"Into the workload"
 egress\:"Out of the workload"))' \
-'()--namespace-selector=[Select all objects in the namespaces with these labels, such as team=shop]:SELECTOR:_default' \
-'--form=[Kind of objects to export]:FORM:((native\:"NetworkPolicy and AuthorizationPolicy, which the cluster enforces"
+'--form=[Kind of objects to export]:FORM:((native\:"One NetworkPolicy or AuthorizationPolicy for each policy, as the API server stores it"
 wnp\:"WorkloadNetworkPolicy, which the agent enforces"
-compact\:"The native objects, short and with comments, for a review"
+compact\:"Short NetworkPolicies or AuthorizationPolicies, with a comment for each rule"
 helm\:"The compact form as a template for the application'\''s chart"))' \
+'*--accept=[Preflight checks to accept if they fail, as for promote]:CHECK:(window new-rules traffic enforcer dns ambient linkerd selectors endpoints sidecar declared unseen stale open blocked unattributed source restart unverified clients unread new-kinds monitor future-targets secrets unknown policies host-network waypoint)' \
 '*--map-namespace=[Rename a namespace, and put manifests without one into the new one; implies --portable (repeatable)]:OLD=NEW:_default' \
 '*--map-label=[Replace a value of all labels, or of one; implies --portable (repeatable)]:[KEY:]OLD=NEW:_default' \
 '*-f+[File or folder with the cluster'\''s objects; - is standard input (repeatable)]:PLACE:_files' \
@@ -1338,7 +1338,8 @@ helm\:"The compact form as a template for the application'\''s chart"))' \
 '--enforcer=[The network plugin that enforces the policies; by default it is found among the objects]:NAME:(antrea aws-vpc-cni azure-npm calico cilium gke-dataplane-v2 k3s kindnet kube-network-policies kube-router node ovn-kubernetes weave other)' \
 '--cluster-domain=[DNS domain of the cluster; by default cluster.local]:DOMAIN:_default' \
 '--output-dir=[Folder for the files and a kustomization.yaml, or the chart for --form helm; by default the objects are printed]:DIR:_files' \
-'(--form --output-dir)--into=[Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the rest of it]:FILE:_files' \
+'-l+[Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces]:SELECTOR:_default' \
+'--selector=[Select by the labels of the objects and of their pod selectors, such as app=web; after the word namespaces, by the labels of namespaces]:SELECTOR:_default' \
 '--dir=[Folder that holds the proposals and policies as YAML files]:DIR:_files -/' \
 '-n+[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
 '--namespace=[Namespace to work in; by default that of the context, or all in a folder]:NAMESPACE:_default' \
@@ -1374,16 +1375,16 @@ never\:"Never"))' \
 '*--cache-dir=[]:CACHE_DIR:_default' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '--assume-protect[Also export monitoring policies and proposals, as if they protected]' \
-'--portable[Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit with 1 if a selector matches nothing there, or the namespace has no workload there]' \
+'--portable[Write policies that can move to another namespace, with the DNS and API server of --cluster-state; fails if a selector matches nothing there, or the namespace has no workload there]' \
 '--render[Render the kustomizations and charts in a folder, with kubectl and helm]' \
 '--fetch-charts[Like --render, and let helm download the remote charts of Flux and Argo CD at their pinned versions]' \
-'(--form --assume-protect --output-dir --into)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
+'(--form --assume-protect --output-dir)--dns-proxy[Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is for the namespace of -n, or else for all]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
 '-h[Print help (see more with '\''--help'\'')]' \
 '--help[Print help (see more with '\''--help'\'')]' \
-'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), namespace/NAME, or names of proposals and policies:_default' \
+'*::names -- Workloads (KIND/NAME or NAMESPACE/KIND/NAME), names of proposals and policies, one or more namespace/NAME, or the word namespaces with -l or -A:_default' \
 && ret=0
 ;;
 (history)
@@ -1809,6 +1810,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '(--provider)--enforce[Let the node agents enforce policies and report domain names, for a cluster whose network plugin enforces nothing]' \
 '--sockets[Also learn the connections that are open already, with a pod on each node that lists sockets; it needs the Pod Security level privileged]' \
+'--open-cluster[Upgrade although the node agents stop enforcing policies, which then block nothing]' \
 '-y[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '--yes[Use the certificates of Goldmane or Hubble Relay without asking]' \
 '-A[Work in all namespaces and ignore -n]' \
@@ -1858,6 +1860,7 @@ never\:"Never"))' \
 '*--disable-compression=[]::BOOL:(true false)' \
 '-y[Do not ask for confirmation]' \
 '--yes[Do not ask for confirmation]' \
+'--open-cluster[Uninstall although the policies that the node agents enforce then block nothing]' \
 '-A[Work in all namespaces and ignore -n]' \
 '--all-namespaces[Work in all namespaces and ignore -n]' \
 '--read-secret[If no agent runs, read the Secret with the certificate for Hubble Relay or Goldmane without asking]' \
@@ -2363,14 +2366,14 @@ _kubectl-netenf_commands() {
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
-'diff:Show what promoting would allow, or what protecting would have denied' \
+'diff:Show what promoting would allow, or what a draft would deny' \
 'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
-'promote:Turn proposals into policies that monitor or protect' \
+'promote:Give a namespace or a workload policies that monitor, and then protect' \
 'confirm:End the trial of protect mode, and keep the policies in force' \
-'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
+'demote:Stop blocking\: return policies to monitor mode' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Keep a connection blocked on purpose, so that it is no longer reported' \
 'prune:Remove rules that are unused, or whose peer no longer exists' \
@@ -2484,14 +2487,14 @@ _kubectl-netenf__subcmd__help_commands() {
 'derive:Derive policies from manifests, before there is any traffic' \
 'apply:Apply manifests with their derived policies, policies first' \
 'get:List proposals and policies' \
-'diff:Show what promoting would allow, or what protecting would have denied' \
+'diff:Show what promoting would allow, or what a draft would deny' \
 'review:Decide on connections, and take namespaces to protect mode, in a terminal' \
 'allow:Allow a connection that is blocked, or would be blocked in protect mode' \
 'ignore:Set a proposal aside, so that it is only promoted by name' \
 'relearn:Delete a proposal, so that it is learned again from new traffic' \
-'promote:Turn proposals into policies that monitor or protect' \
+'promote:Give a namespace or a workload policies that monitor, and then protect' \
 'confirm:End the trial of protect mode, and keep the policies in force' \
-'demote:Take a policy one step back\: from protect to monitor, or from monitor to a proposal' \
+'demote:Stop blocking\: return policies to monitor mode' \
 'violations:List connections that policies deny, or would deny in protect mode' \
 'ack:Keep a connection blocked on purpose, so that it is no longer reported' \
 'prune:Remove rules that are unused, or whose peer no longer exists' \

@@ -165,6 +165,12 @@ spec:
                   first flow.
                 format: date-time
                 type: string
+              lastUnreadable:
+                description: >-
+                  When the source last sent a record that may have been a flow, and could not be
+                  understood.
+                format: date-time
+                type: string
               listsSockets:
                 default: false
                 description: Whether node agents list the open connections of pods, beside the provider.

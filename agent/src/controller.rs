@@ -19,7 +19,7 @@ use netenf_cluster::queue::{Priority, Queue};
 use netenf_cluster::watch::Change;
 use netenf_learn::Timestamp;
 use netenf_objects::{Index, Object};
-use netenf_reconcile::{has_room_for_cut_violations, has_violations, reconcile_revert};
+use netenf_reconcile::{has_room_for_cut_violations, has_violations, is_trial_due};
 use tokio::sync::{mpsc, watch};
 use tokio::time::interval;
 
@@ -211,7 +211,7 @@ impl Controller {
         let mut others = self.enforcement.take_due();
         let (cache, now, mut trials) = (self.cache.lock(), now_in_seconds(), BTreeSet::new());
         for (key, policy) in cache.policies.iter().filter(|(_, policy)| policy.is_polled) {
-            if !reconcile_revert(&policy.outline, &now).is_empty() {
+            if is_trial_due(&policy.outline, &now) {
                 trials.insert(key.clone());
             } else if policy.outline.waits_for_nodes() {
                 others.insert(key.clone());

@@ -9,7 +9,7 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use netenf_flows::live::State;
 use netenf_flows::node;
-use netenf_node::enforcer::Denials;
+use netenf_node::enforcer::{Denials, has_abandoned_rules, remove_rules};
 use netenf_node::{Names, Observer, Outbox, Problem, SocketLister};
 use tokio::sync::watch;
 use tokio::task::{block_in_place, spawn_blocking};
@@ -86,11 +86,20 @@ pub(crate) async fn run(arguments: &NodeArguments) -> anyhow::Result<()> {
     let enforcing = async {
         let fault = enforcer_fault;
         if !enforces {
-            return Ok(());
+            return remove_abandoned_rules(arguments);
         }
         enforcing::run(arguments, denials, names, outbox.clone(), &fault, stop_enforcing).await
     };
     tokio::try_join!(probed, observing, enforcing).map(drop)
+}
+
+/// An enforcer that crashed before its `DaemonSet` stopped enforcing would keep the node closed.
+fn remove_abandoned_rules(arguments: &NodeArguments) -> anyhow::Result<()> {
+    if arguments.enforcer.daemon_set.is_some() && has_abandoned_rules() {
+        remove_rules()?;
+        tracing::info!("removed the rules of an earlier agent, since this one does not enforce");
+    }
+    Ok(())
 }
 
 fn start_observer(

@@ -145,6 +145,13 @@ impl ObjectCache {
             .is_some_and(|labels| labels.contains_key(APPLICATION_LABEL))
     }
 
+    /// Whether a namespace has the NetworkPolicy of an application.
+    pub(crate) fn has_application_policy(&self, namespace: &str) -> bool {
+        let first = (NativePolicyKind::NetworkPolicy, ObjectKey::new(namespace, ""));
+        let keys = self.native_policies.range(first..).map(|((_, key), _)| key);
+        keys.take_while(|key| key.namespace == namespace).any(|key| self.is_for_application(key))
+    }
+
     /// The proposal or policy with that key, if it cannot be read. The key must not be reconciled
     /// then, since the object would seem to be missing.
     pub(crate) fn unreadable(&self, key: &ObjectKey) -> Option<&UnreadableObject> {

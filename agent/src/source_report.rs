@@ -151,6 +151,7 @@ impl SourceReporter {
             repeated: number(status.counts.repeated),
             future_times: number(status.counts.future_times),
             unreadable: number(status.counts.unreadable),
+            last_unreadable: status.counts.last_unreadable.and_then(api_time),
             unavailable_nodes: unavailable_nodes(&status, &index),
             audited: status.audited.to_status(),
             unreadable_sample: status.counts.unreadable_sample,

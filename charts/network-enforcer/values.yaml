@@ -147,8 +147,9 @@ nodeAgent:
   # With enforce: create the ResourceQuota that GKE requires for the agents' priority class. Helm and Flux
   # recognize GKE by its version without this; Argo CD hides that part of the version.
   priorityQuota: false
-  # With enforce: whether new connections pass while the agent of a node does not run.
-  failOpen: true
+  # With enforce: let the new connections of pods that a policy selects pass while the agent of a node
+  # does not run. Otherwise these pods stay closed.
+  failOpen: false
   # With enforce: the address on each node that serves metrics over HTTP; "0" turns them off.
   metricsAddress: 127.0.0.1:9447
   # With enforce: the folder of each node in which domain names outlast a restart of the agent; "" turns that off.
@@ -162,8 +163,7 @@ nodeAgent:
   # Name outside peers by the DNS answers that pods get. This adds the capability NET_RAW.
   dnsNames: false
   # Also report the connections that a node drops or rejects, by an nftables table that only watches.
-  # kubectl netenf install turns it on for a new installation.
-  reportDrops: false
+  reportDrops: true
   # Most distinct edges in five seconds, and while the controller is away. More are counted as lost.
   maxEdges: 10000
   # Port of the probes on the node's loopback interface.

@@ -39,6 +39,11 @@ pub(crate) fn parse_seconds(text: &str) -> Result<i64, String> {
     }
 }
 
+/// Parses the value of `--revert-after`, where 0 needs no unit.
+pub(crate) fn parse_trial(text: &str) -> Result<i64, String> {
+    if text == "0" { Ok(0) } else { parse_seconds(text) }
+}
+
 /// Parses the value of `--unused-for`. The last use of a rule may be an hour behind.
 pub(crate) fn parse_unused_for(text: &str) -> Result<i64, String> {
     Some(parse_seconds(text)?)

@@ -11,6 +11,7 @@ use crate::error::{CommandError, Exit};
 use crate::output::{self, Template};
 use crate::program_name::ProgramName;
 
+mod cluster_flags;
 mod first_guess;
 mod flag_groups;
 mod short_help;
@@ -61,6 +62,7 @@ impl Cli {
 
     /// Runs the command.
     pub(crate) fn run(&self) -> Result<Exit, CommandError> {
+        self.refuse_cluster_beside_folder()?;
         if let Some(mut template) = Template::parse(self.typed("output").unwrap_or_default())? {
             if self.typed("no_headers") == Some("true") {
                 template.hide_titles();

@@ -15,8 +15,7 @@ mod wrap;
 
 pub(crate) use netenf_learn::wording::{list_some, pluralize};
 pub(crate) use netenf_proposals::text::{
-    escaped, escaped_json, escaped_line, markdown_cell, peer, peer_with_address, times,
-    uncovered_reason, workload,
+    escaped, escaped_json, escaped_line, peer, peer_with_address, times, uncovered_reason, workload,
 };
 
 pub(crate) use confirm::{agrees, ask, ask_on_terminal, can_ask, confirm};

@@ -16,7 +16,7 @@ step() {
 }
 
 step learn --input-file flows.jsonl --cluster-state state.yaml
-step promote deployment/api -n shop --protect --skip-monitor --cluster-state state.yaml --yes
+step promote deployment/api -n shop --protect --accept monitor --cluster-state state.yaml --yes
 step allow ujr958z
 step promote deployment/web -n shop --direction egress
 step learn --input-file later.jsonl --cluster-state state.yaml

@@ -37,7 +37,7 @@ fn install_uses_the_relay_of_gke_or_says_how_to_get_it() {
     create_daemon_set(&cluster, "anetd");
     start(&cluster, DRY_RUN).ends(3, &["--enable-dataplane-v2-flow-observability"]);
     start(&cluster, &format!("{DRY_RUN} --provider node"))
-        .ends(0, &["warning: node agents do not see"]);
+        .ends(1, &["error: node agents do not see"]);
 
     cluster.kubectl("create namespace gke-managed-dpv2-observability");
     create_relay(&cluster, "gke-managed-dpv2-observability");

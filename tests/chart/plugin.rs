@@ -77,9 +77,44 @@ fn install_asks_for_certificates_and_drops_them_with_their_provider() {
         .kubectl_with_input(&format!("---\n{calico}"), &["create", "-n=calico-system", "-f=-"])
         .unwrap();
     start(&cluster, "install --enforce --dry-run=server")
-        .ends(0, &["Calico enforces policies already"]);
-    start(&cluster, "install --enforce --sockets --dry-run=server")
+        .ends(1, &["nothing was changed: Calico enforces policies already"]);
+    let beside = "--set nodeAgent.args={--allow-other-enforcer}";
+    start(&cluster, &format!("install --enforce --sockets --dry-run=server {beside}"))
         .ends(0, &["--sockets is not needed"]);
+}
+
+#[test]
+fn the_enforcer_ends_only_if_the_cluster_may_open() {
+    let cluster = Cluster::with_kinds(&["AdminNetworkPolicy"]);
+    let arguments = || cluster.kubectl("get daemonsets -n=netenf -o=jsonpath={..args}");
+    start(&cluster, "install --image agent --enforce --timeout 0s").ends(0, &[]);
+    assert!(arguments().contains("--fail-open=false"));
+    // The chart's own NetworkPolicy ends with the release.
+    start(&cluster, "uninstall --dry-run").ends(0, &["uninstalled (dry run)"]);
+
+    cluster.apply(&json!({
+        "apiVersion": "policy.networking.k8s.io/v1alpha1", "kind": "AdminNetworkPolicy",
+        "metadata": {"name": "guard"}, "spec": {"priority": 1, "subject": {"namespaces": {}}},
+    }));
+    cluster.apply(&json!({
+        "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy",
+        "metadata": {"name": "db", "namespace": "default"}, "spec": {"podSelector": {}},
+    }));
+    let refusal = ["NetworkPolicy default/db", "AdminNetworkPolicy guard", "--open-cluster"];
+    let stop = "install --set nodeAgent.enforce=false --timeout 0s";
+    start(&cluster, "uninstall --yes").ends(1, &refusal);
+    start(&cluster, stop).ends(1, &refusal);
+    start(&cluster, "install --timeout 0s").ends(0, &["upgraded"]);
+    assert!(arguments().contains("--enforce"));
+    start(&cluster, "uninstall --open-cluster --dry-run").ends(0, &["stop enforcing"]);
+
+    cluster.kubectl(
+        r#"-n=netenf patch daemonset network-enforcer-node-agent --subresource=status --type=merge -p={"status":{"numberUnavailable":1}}"#,
+    );
+    start(&cluster, "uninstall --yes --open-cluster").ends(1, &["nodeAgent.enforce=false"]);
+    start(&cluster, &format!("{stop} --open-cluster")).ends(0, &["upgraded"]);
+    assert!(!arguments().contains("--enforce"));
+    start(&cluster, "uninstall --yes").ends(0, &["uninstalled\n"]);
 }
 
 #[test]

@@ -45,7 +45,7 @@ const RULES: [&str; 14] = [
     "webhook",
 ];
 
-const PREFLIGHT: &str = "promote --all -n shop --protect --dry-run";
+const PREFLIGHT: &str = "promote --all -n shop --protect --accept monitor --dry-run";
 
 /// What the plugin has printed.
 #[derive(Debug)]

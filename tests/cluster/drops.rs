@@ -61,10 +61,10 @@ fn a_drop_by_a_hand_written_policy_is_a_row_a_count_and_an_event() {
     let findings = report["findings"].as_array().unwrap();
     assert!(findings.iter().any(|finding| finding["connection"] == dropped), "{report:#}");
 
-    for (verb, code) in [("allow", 0), ("ack --reason known", 1)] {
+    for verb in ["allow", "ack --reason known"] {
         let words = format!("{verb} {dropped} --direct={}", agent.address("grpc"));
         let cause = "denied by NetworkPolicy/shop/closed, which is not ours";
-        Background::start(plane.admin().plugin(&words)).ends(code, &[cause, "--into PATH"]);
+        Background::start(plane.admin().plugin(&words)).ends(1, &[cause, "--into PATH"]);
     }
 
     let words = format!("violations --watch -n shop --direct={}", agent.address("grpc"));

@@ -42,7 +42,7 @@ fn a_suspension_survives_a_sync() {
     shop.run("create deployment web --image=web");
     let spec = json!({"podSelector": {}, "policyTypes": ["Egress"]});
     shop.apply(&json!({"apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": {"name": "closed"}, "spec": spec}));
-    let suspend = "demote --suspend --namespace-selector kubernetes.io/metadata.name=shop";
+    let suspend = "demote --suspend namespaces -l kubernetes.io/metadata.name=shop";
     Background::start(plane.admin().plugin(suspend)).ends(1, &["stays in force", "shop/closed"]);
     shop.run("delete networkpolicy closed");
     run(plane, suspend, &["suspended"]);
@@ -56,9 +56,11 @@ fn a_suspension_survives_a_sync() {
         agent.lines("netenf_policies").iter().any(|line| line.ends_with("\"suspended\"} 1"))
     });
     assert_eq!(shop.get(NATIVE), None);
-    run(plane, "promote --resume --all -A", &["resumed (protect)"]);
+    run(plane, "promote --resume --all -A --accept dns", &["resumed (protect)"]);
     assert!(shop.get(NATIVE).is_some());
-    run(plane, "promote --all -n shop --protect --default-deny", &[]);
+    run(plane, "promote namespace/shop", &[]);
+    let unwatched = "--accept window,new-rules,source,unseen,enforcer --revert-after 0";
+    run(plane, &format!("promote namespace/shop --protect {unwatched}"), &[]);
     assert!(shop.get("networkpolicy/new-workloads-egress").is_some());
 
     let text = run(plane, "demote --suspend --all -n shop", &["new-workloads-egress"]);
@@ -106,15 +108,15 @@ fn pruned_rules_return_unless_that_is_confirmed() {
     let has_rule = |shop: &Kubectl<'_>| {
         shop.get(NATIVE).is_some_and(|native| native["spec"]["egress"].is_array())
     };
-    let prune = "prune --all -n shop --revert-after 1h";
-    run(plane, prune, &["unused for 39d", "gets its rules back"]);
+    let prune = "prune --all -n shop";
+    run(plane, prune, &["unused for 39d", "and the rules return"]);
     assert!(!has_rule(&shop));
     shop.run(&format!(
         "annotate --overwrite {POLICY} networkenforcer.kubewarden.io/revert-at=2020-01-01T00:00:00Z"
     ));
     shop.wait("the rule is back", has_rule);
     run(plane, prune, &["unused for 39d"]);
-    run(plane, "confirm --all -n shop", &["confirmed"]);
+    run(plane, "confirm --all -n shop --wait 0s", &["confirmed"]);
     assert!(
         !has_rule(&shop) && !shop.get(POLICY).unwrap()["metadata"].to_string().contains("revert-")
     );

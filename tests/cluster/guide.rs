@@ -33,9 +33,9 @@ const TRAFFIC: [&str; 4] = [
 
 /// Protects each workload of the namespace `$1`, and allows what the preflight asks about.
 const PROTECT: &str = r#"
-    kubectl netenf promote namespace/$1 &&
+    kubectl netenf promote namespace/$1 --scope workload &&
     protect="kubectl netenf promote namespace/$1 --protect --accept window,new-rules" &&
-    { ! ids=$($protect | grep -oP '^  \Kc[0-9a-f]{8}') || { kubectl netenf allow $ids -n $1 && $protect; }; } &&
+    { ! ids=$($protect 2>&1 | grep -oP '^  \Kc[0-9a-f]{8}') || { kubectl netenf allow $ids -n $1 && $protect; }; } &&
     kubectl netenf confirm namespace/$1 --wait 0s"#;
 
 /// The state in which a page begins.

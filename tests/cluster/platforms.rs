@@ -61,12 +61,16 @@ fn the_kinds_of_platforms_are_written_once_served_and_are_evaluated() {
     shop.apply(&policy(NAME, "monitor"));
     protect_with_name(shop);
     shop.wait_for_condition(POLICY, "Enforced", "False", "Unenforceable");
-    run("export -n shop", 1, "cannot enforce");
+    run("export --form native -n shop", 1, "cannot enforce");
     shop.apply(&schemaless("FQDNNetworkPolicy"));
     shop.wait_for_condition(POLICY, "Enforced", "True", "Protecting");
     shop.patch(POLICY, &json!({"spec": {"mode": "monitor"}}));
     shop.wait("nothing is enforced", |shop| shop.get(NATIVE).is_none());
-    run("export -n shop --assume-protect", 0, "kind: FQDNNetworkPolicy");
+    run(
+        "export --form native -n shop --assume-protect --accept window,source,dns",
+        0,
+        "kind: FQDNNetworkPolicy",
+    );
 
     shop.run("create deployment web --image=web");
     for (name, kind) in [

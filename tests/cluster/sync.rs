@@ -63,11 +63,11 @@ fn a_prune_and_a_suspension_outlast_syncs(#[case] tool: Tool, #[case] warning: &
     assert!(delivery.annotation("suspended").is_some());
     assert_eq!(shop.get(NATIVE), None);
     delivery.await_health("Healthy", "suspended");
-    delivery.run("promote --resume --all -n shop", &["resumed (protect)"]);
+    delivery.run("promote --resume --all -n shop --accept dns", &["resumed (protect)"]);
     delivery.sync();
     assert_eq!(delivery.annotation("suspended"), None);
     assert!(shop.get(NATIVE).is_some());
-    for words in ["get -n shop -o yaml", "export -n shop --form wnp"] {
+    for words in ["get -n shop -o yaml", "export -n shop --form wnp --accept dns"] {
         let text =
             Background::start(delivery.plane.admin().plugin(words)).ends(0, &["mode: protect"]);
         assert!(!text.contains("managedFields"), "{text}");

@@ -13,7 +13,7 @@ fn gated_pods_start_and_only_declared_connections_work() {
     let Some(_release) = Release::shared() else { return };
     let shop = Namespace::create("applied");
     let words = format!(
-        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scheduling-gates --wait --timeout 6m"
+        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scope workload --scheduling-gates --wait --timeout 6m"
     );
     let command = Background::start(Cluster::shared().admin().plugin(&words));
     command.expect_within(TIMEOUT, "deployment/web applied");
@@ -29,14 +29,14 @@ fn real_servers_from_a_kustomization_answer_behind_default_deny() {
     let Some(_release) = Release::shared() else { return };
     let (cluster, store) = (Cluster::shared(), Namespace::create("store"));
     cluster.load(&image::from_debian("servers").unwrap()).unwrap();
-    let words = format!("apply -k {REPOSITORY}/tests/e2e/store/prod --wait --timeout 6m");
+    let words =
+        format!("apply -k {REPOSITORY}/tests/e2e/store/prod --scope workload --wait --timeout 6m");
     let mut command = cluster.admin().plugin(&words);
     command.env("PATH", peer_program("kubectl").with_file_name(""));
     let command = Background::start(command);
     command.expect_within(TIMEOUT, "deployment/visitor applied");
     store.await_workloads();
-    command
-        .ends(0, &["nothing is known to be missing", "store/networkpolicy/default-deny applied"]);
+    command.ends(0, &["store/networkpolicy/default-deny applied"]);
     let answers = |script: &str, expected: &str| {
         let exec = ["-n=store", "exec", "deployment/visitor", "--", "sh", "-c", script];
         cluster.admin().kubectl(&exec).is_ok_and(|answer| answer.contains(expected))
@@ -57,10 +57,10 @@ fn an_application_works_on_the_first_day_and_ends_with_narrow_policies() {
         Background::start(Cluster::shared().admin().plugin(&format!("{words} -n bounded")))
             .ends(0, expected);
     };
-    let apply = format!("apply -f {REPOSITORY}/tests/e2e/unnamed_client.yaml --scope application");
+    let apply = format!("apply -f {REPOSITORY}/tests/e2e/unnamed_client.yaml --direction egress");
     // The agent may create the proposals of web and db first. It has none for a workload without calls.
     let created = "deployment-guest-ingress created";
-    run(&apply, &["derived 0 connections", "the inside is open", created]);
+    run(&apply, &["derived 0 connections", "has a boundary", created]);
     shop.await_workloads();
     other.await_workloads();
     wait("web reaches db", || shop.connects("web", "db:5432"));

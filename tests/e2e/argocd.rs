@@ -41,7 +41,7 @@ fn install(argo: &ArgoCd<'_>) {
     let values = json!({
         "telemetry": {"collectorStrategy": "none"},
         "learning": {"flushInterval": "1s"},
-        "nodeAgent": {"reportDrops": true, "args": ["--report-interval=1s", "--report-delay=2s"]},
+        "nodeAgent": {"args": ["--report-interval=1s", "--report-delay=2s"]},
         "controller": {"image": {"repository": "localhost/netenf-agent"}, "wnpStatusUpdateInterval": "1s", "provider": {"name": "node", "tls": {"mode": "insecure"}}},
     });
     argo.set_application(
@@ -61,8 +61,12 @@ fn protect(argo: &ArgoCd<'_>) {
     wait("the call is learned", || {
         connects(argo, "web", "db") && netenf(argo, "diff -n wiki").1.contains("8080")
     });
-    let output =
-        succeed(argo, &format!("promote namespace/wiki {FILES} --min-window 0s --quiet-period 0s"));
+    let output = succeed(
+        argo,
+        &format!(
+            "promote namespace/wiki --scope workload {FILES} --min-window 0s --quiet-period 0s"
+        ),
+    );
     assert_eq!(argo.user.kubectl("-n=wiki get wnp -o=name").unwrap(), "");
     argo.commit("wiki");
 
@@ -162,7 +166,7 @@ fn ship_a_hotfix(argo: &ArgoCd<'_>) {
 /// The steps of the guide.
 fn leave(argo: &ArgoCd<'_>) {
     while_guest_connects(argo, false, || {
-        succeed(argo, "export -n wiki --output-dir wiki/network");
+        succeed(argo, "export --form native -n wiki --output-dir wiki/network");
         fs::remove_file(argo.repository.join("wiki/network/kustomization.yaml")).unwrap();
         argo.user.kubectl("-n=argocd delete application/netenf").unwrap();
         argo.set_application(

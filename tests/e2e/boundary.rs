@@ -156,7 +156,7 @@ fn tighten(user: &User, enforcer: Enforcer) {
 
     plugin(user, "promote namespace/wiki --scope workload");
     let dry_run = user.plugin(&format!("{PROTECT} --dry-run")).output().unwrap();
-    let asked = String::from_utf8(dry_run.stdout).unwrap();
+    let asked = String::from_utf8(dry_run.stderr).unwrap();
     assert!(!asked.contains("stranger"), "{asked}");
     for answer in printed(&asked, "allow c") {
         plugin(user, &answer);

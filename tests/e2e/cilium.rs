@@ -34,8 +34,10 @@ fn nothing_that_was_used_breaks_in_protect_mode() {
     learn(&user);
     run(&mut user.plugin("promote --all")).unwrap();
     use_everything(&user).unwrap();
-    Background::start(user.plugin("promote --all --protect --accept=window,new-rules"))
-        .ends(0, &["from before the DNS proxy"]);
+    Background::start(
+        user.plugin("promote --all --protect --accept=window,new-rules,restart --revert-after=0"),
+    )
+    .ends(0, &["from before the DNS proxy"]);
 
     user.kubectl("rollout restart deployment/orders deployment/web").unwrap();
     user.0.await_workloads("default").unwrap();

@@ -58,7 +58,9 @@ fn a_cluster_without_an_enforcer_is_protected_until_the_uninstall() {
     user.allow_one_name();
 
     user.kubectl("create namespace applied").unwrap();
-    let apply = format!("apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --form native");
+    let apply = format!(
+        "apply -n applied -f {REPOSITORY}/docs/demo/shop.yaml --scope workload --form native"
+    );
     Background::start(user.plugin(&apply)).ends(0, &["for node", "have put the policies in force"]);
     assert!(
         user.kubectl("get networkpolicies -n=applied -o=yaml").unwrap().contains(overlay::CACHE)
@@ -115,7 +117,9 @@ impl User {
         });
         run(&mut self.plugin(&format!("promote {POLICY}"))).unwrap();
         let violations = Background::start(self.plugin("violations --watch"));
-        let protect = format!("promote {POLICY} --protect --accept=window,new-rules");
+        let protect = format!(
+            "promote {POLICY} --protect --accept=window,new-rules,restart --revert-after=0"
+        );
         wait("the preflight passes", || run(&mut self.plugin(&protect)).is_ok());
         // The command has waited for the node, so the very next connection is blocked.
         assert!(self.is_blocked("db:8080"));

@@ -51,7 +51,7 @@ fn the_exported_template_protects_another_release_in_another_namespace() {
         .unwrap();
 
     learn(user, chart);
-    plugin(user, "promote namespace/staging");
+    plugin(user, "promote namespace/staging --scope workload");
     let protect = "promote namespace/staging --protect --accept window,new-rules,restart";
     wait("the preflight passes", || run(&mut user.plugin(protect)).is_ok());
     plugin(user, "confirm namespace/staging --wait 0s");

@@ -48,7 +48,7 @@ fn an_application_is_protected_by_the_hints_and_works_after_rollouts() {
             plugin(command);
         }
         plugin("promote --all");
-        plugin("promote --all --protect --accept window,new-rules").0
+        plugin("promote --all --protect --accept window,new-rules,restart --revert-after=0").0
     });
     await_equal(|| names(&shop, "networkpolicies"), &POLICIES);
 

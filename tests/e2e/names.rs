@@ -40,8 +40,10 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
     });
     run(&mut user.plugin(&format!("allow {} --name", id.unwrap()))).unwrap();
     run(&mut user.plugin(&format!("promote {POLICY}"))).unwrap();
-    run(&mut user.plugin(&format!("promote {POLICY} --protect --accept=window,new-rules")))
-        .unwrap();
+    run(&mut user.plugin(&format!(
+        "promote {POLICY} --protect --accept=window,new-rules,restart --revert-after=0"
+    )))
+    .unwrap();
     let spec = get("wnp")["spec"].to_string();
     assert!(spec.contains("api.example.test") && !spec.contains("ipBlock"), "{spec}");
     user.connect("guest", API, "20s").unwrap();

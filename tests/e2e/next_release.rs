@@ -104,7 +104,7 @@ fn protect(user: &User) {
             && has_rule("web")
             && has_rule("db")
     });
-    run(&mut user.plugin("promote namespace/wiki")).unwrap();
+    run(&mut user.plugin("promote namespace/wiki --scope workload")).unwrap();
     let refusal = || {
         // The window ends with the last flow.
         connects(user, "deployment/wiki-web", "wiki-db");

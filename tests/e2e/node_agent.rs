@@ -48,7 +48,7 @@ fn a_recording_of_the_nodes_gives_the_proposals_of_hubble() {
 fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     let Some(_release) = Release::exclusive() else { return };
     release::set_security_level("privileged");
-    release::install(&["--set=controller.provider.name=node"]);
+    release::install(&["--set=controller.provider.name=node,nodeAgent.reportDrops=false"]);
     let agents = get("-n=netenf pods -l=app.kubernetes.io/component=node-agent");
     let capabilities = items(&agents["items"]).map(|it| Agent::of(it).process_status("CapEff"));
     assert_eq!(capabilities.collect::<Vec<_>>(), ["0000000000001000"; 2], "only NET_ADMIN");
@@ -58,14 +58,12 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
     await_equal(|| shop.proposals(), &expected("provider"));
     shop.promote(POLICY);
     let plugin = |words: &str| {
-        // `install` needs Helm on the PATH.
         let mut command = Cluster::shared().command(workspace_program("kubectl-netenf"));
         command.args(words.split(' '));
         Background::start(command)
     };
     plugin(&format!("confirm {POLICY} -n provider"))
         .expect("blocked connections are not seen on node-1");
-    plugin("install --dry-run").ends(0, &["install --set nodeAgent.reportDrops=true"]);
     assert!(!plugin("violations").ends(0, &[]).contains("not seen"));
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));

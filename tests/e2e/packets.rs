@@ -17,7 +17,8 @@ use crate::{await_equal, wait};
 
 mod latency;
 
-const PROTECT: &str = "promote namespace/default --protect --accept=window,new-rules,restart";
+const PROTECT: &str =
+    "promote namespace/default --protect --accept=window,new-rules,restart,unseen";
 
 /// The workloads from before the protection, and those from after it.
 const OLD_CLIENTS: [&str; 3] = ["web", "api", "worker"];
@@ -130,20 +131,20 @@ fn protect(user: &User, enforcer: Enforcer) {
     wait("the calls are learned", || {
         let works = NEEDED.iter().all(|(client, target)| connects(user, client, target));
         let is_visited = visit(user, "172.30.0.1:30080") && visit(user, "172.30.0.2:30080");
-        let learned = stdout(user, "diff");
+        let learned = output(user, "diff");
         let parts =
             ["<- default/deployment/web", "<- default/deployment/api", "198.51.100.2", "nodeport/"];
         works && is_visited && parts.iter().all(|part| learned.contains(part))
     });
-    run(&mut user.plugin("promote namespace/default")).unwrap();
+    run(&mut user.plugin("promote namespace/default --scope workload")).unwrap();
     run(&mut user.plugin("allow --from=cronjob/report --to=deployment/db:5432")).unwrap();
-    for answer in printed(&stdout(user, &format!("{PROTECT} --dry-run")), "allow c") {
+    for answer in printed(&output(user, &format!("{PROTECT} --dry-run")), "allow c") {
         run(&mut user.plugin(&answer)).unwrap();
     }
 
     run(&mut user.plugin(PROTECT)).unwrap();
     wait("the calls work", || NEEDED.iter().all(|(client, target)| connects(user, client, target)));
-    run(&mut user.plugin("confirm --all")).unwrap();
+    run(&mut user.plugin("confirm --all --wait 0s")).unwrap();
 }
 
 fn start_old_workloads(user: &User) {
@@ -317,7 +318,8 @@ fn shell(user: &User, client: &str, script: &str) -> anyhow::Result<String> {
     user.0.admin().kubectl(&["-n=default", "exec", &deployment, "--", "sh", "-c", script])
 }
 
-/// The output of a command that may fail.
-fn stdout(user: &User, words: &str) -> String {
-    String::from_utf8(user.plugin(words).output().unwrap().stdout).unwrap()
+/// What a command prints, also if it fails.
+fn output(user: &User, words: &str) -> String {
+    let output = user.plugin(words).output().unwrap();
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }

@@ -29,13 +29,15 @@ fn each_step_needs_its_role_and_protection_ends_without_a_confirmation() {
     run_from("reviewer", "ack --all --yes --reason known", "acknowledged");
     run_from("viewer", &format!("history {POLICY}"), "roles-reviewer");
     run_from("promoter", "promote deployment/web", "promoted (monitor)");
-    run_from("promoter", "demote deployment/web", "demoted (proposal)");
+    run_from("promoter", "demote deployment/web --to proposal", "demoted (proposal)");
 
-    let protect = format!("promote {POLICY} --protect --accept window,new-rules --revert-after");
+    let protect = format!(
+        "promote {POLICY} --protect --accept window,new-rules,monitor,unseen --revert-after"
+    );
     run_from("promoter", &format!("{protect} 1h"), "promoted (protect)");
     wait("guest is blocked", || !shop.connects("guest", "db:8080"));
     run_from("promoter", "check --from deployment/web --to deployment/db:8080", POLICY);
-    run_from("promoter", "confirm --all", "confirmed");
+    run_from("promoter", "confirm --all --wait 0s", "confirmed");
     run_from("promoter", "demote --all", "demoted (monitor)");
 
     run_from("promoter", &format!("{protect} 5s"), "promoted (protect)");

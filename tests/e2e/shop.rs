@@ -119,7 +119,8 @@ fn protect_the_shop(enforcer: Enforcer, flags: &str) {
 
 /// Starts monitor mode, and returns the command for the next step.
 fn monitor(transcript: &mut Transcript<'_>) -> String {
-    let mut output = transcript.run(&format!("promote namespace/shop {WINDOWS}"), 0);
+    let mut output =
+        transcript.run(&format!("promote namespace/shop --scope workload {WINDOWS}"), 0);
     // Hubble reports the name of the outside server only through the DNS proxy.
     if let [offer] = &printed(&output, "--dns-proxy")[..] {
         output = transcript.run(offer, 0);
@@ -140,7 +141,7 @@ fn decide_and_protect(transcript: &mut Transcript<'_>, protect: &str) -> String 
     let user = transcript.user;
     let is_early = || {
         let output = user.plugin(&format!("{protect} --dry-run")).output().unwrap();
-        Some(String::from_utf8(output.stdout).unwrap()).filter(|text| text.contains("Not watched"))
+        Some(String::from_utf8(output.stderr).unwrap()).filter(|text| text.contains("Not watched"))
     };
     await_equal(is_early, &None);
     let output = transcript.run(protect, 1);

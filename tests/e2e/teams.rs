@@ -153,7 +153,7 @@ fn protect(user: &User) {
     });
 
     for namespace in ["team-a", "team-b"] {
-        run(&mut user.plugin(&format!("promote namespace/{namespace}"))).unwrap();
+        run(&mut user.plugin(&format!("promote namespace/{namespace} --scope workload"))).unwrap();
         let protect =
             format!("promote namespace/{namespace} --protect --accept window,new-rules,restart");
         await_equal(|| run(&mut user.plugin(&protect)).err().map(|error| error.to_string()), &None);

@@ -4,6 +4,7 @@
 
 pub(crate) mod benchmark;
 mod cluster;
+mod fail_closed;
 mod failure;
 mod kernel_features;
 mod local_pods;

@@ -20,9 +20,9 @@ pub(crate) struct EnforcerArguments {
     #[arg(long, env = "NETENF_ENFORCE")]
     pub(crate) enforce: bool,
 
-    /// Let new connections pass while the agent does not run
+    /// Let the new connections of selected pods pass while the agent does not run
     #[arg(long, env = "NETENF_FAIL_OPEN", action = ArgAction::Set, num_args = 0..=1, require_equals = true)]
-    #[arg(default_value_t = true, default_missing_value = "true")]
+    #[arg(default_value_t = false, default_missing_value = "true")]
     fail_open: bool,
 
     /// Apply each change also to connections that are open
@@ -65,8 +65,8 @@ pub(crate) struct EnforcerArguments {
     #[arg(long, env = "NETENF_ALLOW_OTHER_ENFORCER")]
     pub(crate) allow_other_enforcer: bool,
 
-    /// The `DaemonSet` of this agent. If it is deleted or no longer has --enforce, the agent removes
-    /// its rules when it stops
+    /// The `DaemonSet` of this agent. If it no longer enforces on this node, the agent removes its
+    /// rules when it stops. Without --enforce, it removes the rules that a crashed agent has left
     #[arg(long, value_name = "NAMESPACE/NAME", env = "NETENF_DAEMON_SET")]
     pub(crate) daemon_set: Option<DaemonSetName>,
 

@@ -16,6 +16,7 @@ use netenf_node::{Names, Outbox};
 use netenf_objects::Plugin;
 use netenf_objects::enforcer::runs_enforcing_agent;
 use netenf_objects::index::ModelChange;
+use netenf_policy::Labels;
 use prometheus_client::registry::Registry;
 use tokio::sync::watch;
 use tokio::task::block_in_place;
@@ -117,10 +118,10 @@ pub(super) async fn run(
     }
     if let Some(name) = &flags.daemon_set
         && !enforcing.enforcer.is_on_standby()
-        && is_uninstalled(client, name).await
+        && is_uninstalled(client, name, enforcing.node_labels()).await
     {
         remove_rules()?;
-        tracing::info!("removed the rules, since the DaemonSet no longer enforces");
+        tracing::info!("removed the rules, since the DaemonSet no longer enforces on this node");
     }
     Ok(())
 }
@@ -280,21 +281,37 @@ impl Enforcing<'_> {
             .or_else(starting)
     }
 
+    /// `None` if the node is not known.
+    fn node_labels(&self) -> Option<Labels> {
+        let mut nodes = self.objects.feed.index().nodes();
+        nodes.find(|node| *node.name == self.node).map(|node| node.labels.clone())
+    }
+
     /// Why the engine lacks a policy, or the pods of this node.
     fn model_fault(&self) -> Option<String> {
-        let is_known = self.objects.feed.index().nodes().any(|node| *node.name == self.node);
+        let is_known = self.node_labels().is_some();
         let misnamed = || format!("the cluster has no node {}; set --node-name", self.node);
         self.objects.fault().or_else(|| (self.objects.are_listed() && !is_known).then(misnamed))
     }
 }
 
-/// Whether no agent with `--enforce` follows this one. An uninstall also removes the permission to
-/// ask; any other failure is taken for an upgrade.
-async fn is_uninstalled(client: Client, DaemonSetName { namespace, name }: &DaemonSetName) -> bool {
+/// Whether no agent with `--enforce` follows this one on the node with `labels`. An uninstall also
+/// removes the permission to ask; any other failure is taken for an upgrade.
+async fn is_uninstalled(
+    client: Client,
+    DaemonSetName { namespace, name }: &DaemonSetName,
+    labels: Option<Labels>,
+) -> bool {
     match timeout(STOP_TIMEOUT, Api::<DaemonSet>::namespaced(client, namespace).get(name)).await {
         Ok(Ok(set)) => {
             let pod = set.spec.and_then(|spec| spec.template.spec).unwrap_or_default();
-            set.metadata.deletion_timestamp.is_some() || !runs_enforcing_agent(&pod)
+            let is_deselected = labels.is_some_and(|labels| {
+                let mut selector = pod.node_selector.iter().flatten();
+                selector.any(|(key, value)| labels.value(key) != Some(value.as_str()))
+            });
+            set.metadata.deletion_timestamp.is_some()
+                || is_deselected
+                || !runs_enforcing_agent(&pod)
         }
         Ok(Err(kube::Error::Api(status))) => matches!(status.code, 401 | 403 | 404),
         Ok(Err(_)) | Err(_) => false,

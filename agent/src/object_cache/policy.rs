@@ -7,7 +7,7 @@ use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_api::WorkloadNetworkPolicy;
 use netenf_proposals::backend::BodyMut;
 use netenf_proposals::lifecycle::Resource;
-use netenf_reconcile::reconcile_revert;
+use netenf_reconcile::is_trial_due;
 
 use crate::compressed::Compressed;
 
@@ -42,7 +42,7 @@ impl CachedPolicy {
             );
             status.uncovered = Vec::new();
         }
-        let has_time_limit = !reconcile_revert(&outline, &Time(jiff::Timestamp::MAX)).is_empty();
+        let has_time_limit = is_trial_due(&outline, &Time(jiff::Timestamp::MAX));
         Some(Self {
             is_polled: has_time_limit || outline.waits_for_nodes(),
             outline,

@@ -236,6 +236,10 @@ impl reconcile::Surroundings for Cached<'_> {
         Some(self.cache.outline(&key)?.mode_in_force())
     }
 
+    fn has_application_policy(&self) -> bool {
+        self.cache.has_application_policy(&self.stored.key.namespace)
+    }
+
     fn plan_learned(&mut self) -> Option<(Vec<Step>, Draft)> {
         let Plan { steps, draft } =
             plan_learned(&mut self.cache, self.stored, self.namespace_creation)?;

@@ -31,7 +31,7 @@ groups:
     labels: {severity: warning}
     annotations:
       summary: Rules in protect mode no longer fit the cluster
-      description: kubectl netenf promote --all -A --protect --recheck --dry-run names them.
+      description: kubectl netenf promote --all -A --protect --dry-run names them.
   - alert: NetenfPoliciesSuspended
     expr: max by (namespace) (netenf_policies{namespace="NAMESPACE", state="suspended"}) > 0
     for: 1h

@@ -124,6 +124,33 @@ impl KubeArgs {
             .collect()
     }
 
+    /// The first given flag that names a cluster, or a user of one.
+    pub(crate) fn first_cluster_flag(&self) -> Option<&'static str> {
+        let flags = [
+            ("--context", self.context.is_some()),
+            ("--kubeconfig", self.kubeconfig.is_some()),
+            ("--cluster", self.cluster.is_some()),
+            ("--server", self.server.is_some()),
+            ("--user", self.user.is_some()),
+            ("--as", self.as_user.is_some()),
+            ("--as-group", self.as_group.is_some()),
+            ("--as-uid", self.as_uid.is_some()),
+            ("--as-user-extra", !self.as_user_extra.is_empty()),
+            ("--token", self.token.is_some()),
+            ("--username", self.username.is_some()),
+            ("--password", self.password.is_some()),
+            ("--client-certificate", self.client_certificate.is_some()),
+            ("--client-key", self.client_key.is_some()),
+            ("--certificate-authority", self.certificate_authority.is_some()),
+            ("--tls-server-name", self.tls_server_name.is_some()),
+            ("--insecure-skip-tls-verify", self.insecure_skip_tls_verify.is_some()),
+            ("--source-namespace", self.source_namespace.is_some()),
+            ("--read-secret", self.read_secret),
+            ("--direct", self.direct.is_some()),
+        ];
+        flags.into_iter().find(|(_, is_given)| *is_given).map(|(flag, _)| flag)
+    }
+
     /// Whether the server may be another one than that of the context.
     pub(crate) fn overrides_server(&self) -> bool {
         self.cluster.is_some() || self.server.is_some()

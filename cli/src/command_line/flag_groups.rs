@@ -3,23 +3,15 @@
 use clap::{Arg, Command};
 
 /// The verbs, or none for all; the heading; and the flags. The first row with a flag counts.
-const GROUPS: [(&str, &str, &str); 20] = [
+const GROUPS: [(&str, &str, &str); 19] = [
     ("allow", "Changing your own files", "into input-file provider strict exclude environment"),
     ("diff", "Comparing two folders", "base assume-protect"),
-    ("diff", "Showing the effect of protect mode", "against-traffic connectivity"),
+    ("diff", "Showing the effect of protect mode", "connectivity"),
     ("diff", "Trying a draft", "draft delete fail-on input-file provider strict"),
-    ("promote", "Mode", "monitor protect revert-after default-deny resume"),
-    (
-        "promote",
-        "Preflight",
-        "min-window quiet-period accept all-checks deny-uncovered deny-all skip-monitor skip-failed recheck",
-    ),
+    ("promote", "Mode", "monitor protect revert-after resume"),
+    ("promote", "Preflight", "min-window quiet-period accept all-checks deny-uncovered"),
     ("promote demote prune", "Selection", "all"),
-    (
-        "promote demote prune diff export violations",
-        "Selection",
-        "selector direction namespace-selector",
-    ),
+    ("promote demote prune diff export violations", "Selection", "selector direction"),
     ("violations", "Selection", "since from to acknowledged"),
     ("learn", "Selection", "exclude-namespace exclude-workload subjects since until"),
     (
@@ -32,15 +24,14 @@ const GROUPS: [(&str, &str, &str); 20] = [
     (
         "derive apply",
         "Rules",
-        "scope internet default-deny unknown-clients allow-hints namespaces form",
+        "scope direction internet default-deny unknown-clients allow-hints namespaces form accept",
     ),
     (
         "derive apply",
         "Peers that manifests do not describe (NAMESPACE/KEY=VALUE, namespace/NAME, CIDR, world; repeatable)",
         "dns api-server webhook-clients nodes monitoring ingress-controller node-port-clients internal-clients",
     ),
-    ("derive", "Comparing with existing policies", "against fail-on"),
-    ("apply", "Rollout", "accept settle wait scheduling-gates force-conflicts"),
+    ("apply", "Rollout", "settle wait scheduling-gates force-conflicts"),
     ("install", "Chart", "image values set"),
     (
         "",

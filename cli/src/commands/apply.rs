@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use clap::ValueEnum;
 use netenf_api::Mode;
-use netenf_api::metadata::APPLICATION_LABEL;
 use netenf_client::{ApplyOptions, ClientError, Conflicts, Connection, Leader};
 use netenf_derive::order::{self, Plan, Stage};
 use netenf_derive::{Derivation, Language, backend};
@@ -13,14 +12,14 @@ use netenf_objects::object::Detail;
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
 use netenf_workspace::session::require_current_agent;
-use serde_json::Value;
 
 use crate::args::{DryRun, DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report, report_advice};
+use crate::wiring::derivation::store::{self, NativeFiles};
 use crate::wiring::derivation::{
-    DeriveArgs, Inputs, has_agent_for_istio, is_incomplete, no_enforcer, other_backend_error,
-    still_blocked, store, summary,
+    DeriveArgs, check_internet, gaps, has_agent_for_istio, no_enforcer, other_backend_error,
+    summary,
 };
 
 mod check;
@@ -31,26 +30,28 @@ use execute::Executor;
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
 
+const NOT_APPLIED: &str = "nothing was applied";
+
 /// Apply manifests with their derived policies, policies first
 ///
-/// Derives policies as derive does, and applies everything on the server side in this order:
-/// namespaces and CRDs, default-deny for namespaces in which nothing runs, the policies, other
-/// objects, the workloads with servers before their clients, and default-deny for the remaining
-/// namespaces. No workload is applied before all policies are in force.
+/// Derives policies as derive does: by default the ingress boundary of each application. Applies
+/// everything on the server side in this order: namespaces and CRDs, the policies, other objects, and
+/// the workloads with servers before their clients. No workload is applied before all policies are in
+/// force. With --scope workload, default-deny comes first where nothing runs, and otherwise last.
 ///
 /// Nothing is applied if that would block traffic whose effect was not shown: of workloads that run
-/// already, of rules that would be removed, of pods that are not in the manifests, of declared
-/// connections without a rule, or of ports and peers that the manifests leave open.
+/// already, of rules that would be removed, of pods that are not in the manifests, or through a gap
+/// that also stops derive.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print the order
   kubectl netenf apply -f manifests --dry-run
 
-  # Begin here: close the boundary of the application, and leave its inside open
-  kubectl netenf apply -f manifests --scope application --internet none
-
-  # Install an application behind default-deny
+  # Install an application behind its boundary
   kubectl netenf apply -k overlays/prod
+
+  # Allow each workload only its declared connections
+  kubectl netenf apply -f manifests --scope workload
 
   # Also wait until servers are available before their clients are applied
   kubectl netenf apply -f manifests --wait --timeout 10m")]
@@ -61,12 +62,9 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(2);
 pub(crate) struct Args {
     #[command(flatten)]
     input: DeriveArgs,
-    /// Kind of policies; by default native for Cilium, with Istio's agent and without any, otherwise protect
+    /// Kind of policies; by default native, and protect with --scope workload if the agent enforces NetworkPolicies
     #[arg(long, value_enum, value_name = "FORM")]
     form: Option<Form>,
-    /// Apply although these checks fail
-    #[arg(long, value_enum, value_delimiter = ',', value_name = "CHECKS")]
-    accept: Vec<check::Check>,
     /// Time that nodes get to program the policies, unless netenf's node agents enforce them
     #[arg(long, default_value = "2s", value_name = "TIME", value_parser = crate::clock::parse_seconds)]
     settle: i64,
@@ -104,6 +102,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         return Err(CommandError::usage("apply does not install a whole repository")
             .with_hint("leave out --render, --exclude and --environment, and use -k or --chart"));
     }
+    args.input.check_scope()?;
     let global = &global.with_cluster()?;
     let (Some(cluster), Some(namespace)) = (&global.cluster, &global.namespace) else {
         return Err(ClientError::NoCluster.into());
@@ -111,13 +110,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     args.input.render_for(Some(cluster), &[]);
     let mut inputs = args.input.read(namespace, Detail::All)?;
     inputs.fetch(cluster)?;
-    let derivation = args.input.derive(&inputs, None).map_err(no_enforcer)?;
-    args.input.check_internet(&derivation)?;
-    summary::report_errors(&derivation);
-    if is_incomplete(&derivation) {
-        return Err(CommandError::failed("nothing was applied, since a document cannot be read")
-            .with_hint("correct it, and run the command again"));
-    }
+    let derivation = args.input.derive(&inputs).map_err(no_enforcer)?;
+    check_internet(&derivation)?;
+    args.input.require_readable(&derivation, NOT_APPLIED)?;
     let form = args.form(global, cluster, &derivation)?;
     if form == Form::Protect && has_agent_for_istio(cluster) {
         return Err(other_backend_error());
@@ -128,37 +123,33 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         Form::Native => derivation.policies(language),
         Form::Protect => derivation.agent_policies(),
     };
-    summary::report_warnings(&derivation, &policies);
-    summary::report_assumptions(&derivation);
-    summary::report_counts(&derivation, &inputs);
-    summary::report_missing(&derivation, &policies);
-    summary::report_applications(&derivation);
-    for document in inputs.manifests.objects.iter().filter(|it| order::is_other_hook(it)) {
-        report(&escaped(&format!("note: {document} is left out, since it is not an install hook")));
-    }
     let objects = match form {
         Form::Native => inputs.native_policies(&derivation, &policies, language),
         Form::Protect => backend::for_agent(&policies, Mode::Protect),
     };
-    report_leftovers(&derivation, &inputs, &objects);
+    summary::report_counts(&derivation, &inputs);
+
+    check::require_rights(&derivation, &inputs, namespace)?;
     let written = [objects.clone(), backend::default_deny_policies(&derivation, language)].concat();
-    let blocked =
-        still_blocked(&derivation, &inputs, &policies, &written, netenf_api::Mode::Protect);
-    recorded::report_preflight(global, &derivation, &objects)?;
+    let mut gaps = gaps::find(&derivation, &inputs, &policies, &written, Mode::Protect);
+    gaps.extend(check::cluster_gaps(&derivation, &inputs, &policies, language, &objects));
+    gaps.extend(recorded::find_blocked(global, &derivation, &objects)?);
+    gaps.extend(check::secrets(&args.input, &inputs, (cluster, namespace))?);
+    args.input.refuse(&args.input.unaccepted(gaps), NOT_APPLIED)?;
+
+    summary::report_effect(&derivation, &policies);
+    for document in inputs.manifests.objects.iter().filter(|object| order::is_other_hook(object)) {
+        report(&escaped(&format!("{document} is left out, since it is not an install hook")));
+    }
     let mut plan = order::plan(&derivation, &inputs.manifests.objects, objects, language);
     if args.scheduling_gates {
         order::add_scheduling_gates(&mut plan);
     }
-    let checked =
-        check::run(&derivation, (&policies, language), &inputs, namespace, blocked, &args.accept)
-            .and_then(|()| {
-                check::secrets(&args.input, &inputs, (cluster, namespace), &args.accept)
-            });
     if args.dry_run.mode == Some(DryRun::Client) {
         print(&text(&plan))?;
-        return checked.map(|()| Exit::Done);
+        return Ok(Exit::Done);
     }
-    checked?;
+
     // The CRDs stay after an uninstall, and must not stop native policies then.
     if args.dry_run.mode.is_none() && (form == Form::Protect || !global.workspace().lacks_agent()) {
         require_current_agent(cluster, namespace)?;
@@ -186,9 +177,8 @@ fn store_proposals(
 ) -> Result<Exit, CommandError> {
     if leader(global, cluster).is_err() {
         report_advice(advice![
-            "next: to narrow the inside, run ",
-            Subcommand::Install,
-            ", and then derive --save"
+            "next: to see what the boundary blocks, and to narrow the inside, run ",
+            Subcommand::Install
         ]);
         return Ok(Exit::Done);
     }
@@ -196,33 +186,18 @@ fn store_proposals(
         report("next: to narrow the inside, promote the proposals that the agent learns");
         return Ok(Exit::Done);
     }
-    let exit =
-        store::write(global, derivation, &derivation.proposals(), dry_run, false, Exit::Done)
-            .map_err(|error| {
-                error.with_hint(
+
+    let proposals = derivation.proposals();
+    let exit = store::write(global, derivation, &proposals, NativeFiles::Keep, dry_run, false);
+    let exit = exit.map_err(|error| {
+        error.with_hint(
             "the manifests and their boundary are applied; derive --save stores the proposals",
         )
-            })?;
+    })?;
     report(
-        "next: once traffic has confirmed the proposals, promote them; in protect mode a workload leaves the open inside",
+        "next: to narrow the inside once traffic has confirmed the proposals, promote them with --scope workload",
     );
     Ok(exit)
-}
-
-/// Warns about the policies that an earlier run wrote for these applications, since none is deleted.
-fn report_leftovers(derivation: &Derivation<'_>, inputs: &Inputs, objects: &[Value]) {
-    for old in inputs.application_policies(derivation) {
-        let name = &old.value["metadata"]["labels"][APPLICATION_LABEL];
-        let is_own = derivation.applications.is_empty()
-            || *name == *old.namespace
-            || derivation.applications.iter().any(|application| *name == application.name);
-        if is_own && !objects.iter().any(|new| execute::describe(new) == old.describe()) {
-            report(&escaped(&format!(
-                "warning: {} is no longer derived, and still allows traffic; delete it",
-                old.describe()
-            )));
-        }
-    }
 }
 
 // === impl Args ===
@@ -240,8 +215,8 @@ impl Args {
         };
         match self.form {
             None | Some(Form::Native) if self.input.is_for_applications() && !self.scheduling_gates => Ok(Form::Native),
-            _ if self.input.is_for_applications() => Err(CommandError::usage("--scope application writes only native policies")
-                .with_hint("leave out --form and --scheduling-gates")),
+            _ if self.input.is_for_applications() => Err(CommandError::usage("--form protect and --scheduling-gates need --scope workload")
+                .with_hint("add it, or leave them out")),
             Some(Form::Native) if self.scheduling_gates => Err(CommandError::usage(
                 "the agent removes scheduling gates only for its own policies",
             )

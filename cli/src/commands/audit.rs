@@ -46,7 +46,7 @@ pub(crate) struct Args {
     input: PolicyInput,
     #[command(flatten)]
     flows: FlowInput,
-    /// Exit with 1 if there is a finding of this severity or a higher one that is not accepted
+    /// Exit with 1 if there is a finding of this severity or a higher one that is not accepted, and with 3 if a policy or a change cannot be evaluated
     #[arg(long, value_enum, value_name = "SEVERITY")]
     fail_on: Option<FailOn>,
     /// What -f, -k or --chart named before a change; reports what the change allows and no longer allows, and its new and fixed findings (repeatable)
@@ -56,9 +56,9 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with = "cluster_state")]
     from_cluster: bool,
     /// Recorded time after which a rule that was used before is reported as unused
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = crate::clock::parse_unused_for)]
+    #[arg(long, value_name = "TIME", default_value = "35d", value_parser = crate::clock::parse_unused_for)]
     unused_for: i64,
-    /// List every finding by itself, also the low ones
+    /// List every finding by itself, also the low ones and the rules that no manifest declares
     #[arg(long)]
     all: bool,
     /// Output: text, json, markdown (for a pull request) or sarif (for code scanning)
@@ -117,7 +117,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if !is_complete {
         exit = report_unread();
     }
-    if limit.is_some() && exit == Exit::Done && !overview.unread.is_empty() {
+    let has_unjudged_change =
+        overview.base.as_ref().is_some_and(|base| !base.changes.not_judged.is_empty());
+    if limit.is_some() && exit == Exit::Done && (has_unjudged_change || !overview.unread.is_empty())
+    {
         output::report("error: the audit is incomplete, so it cannot pass --fail-on");
         exit = Exit::Failed;
     }

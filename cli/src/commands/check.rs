@@ -6,11 +6,12 @@ use std::path::PathBuf;
 use clap::Parser;
 use netenf_analysis::endpoint::endpoint_name;
 use netenf_analysis::query::{Query, QueryAnswer, QueryContext, Transport, Verdict};
+use netenf_objects::index::is_unevaluated;
 use netenf_policy::{Explanation, Mismatch, NearestRule, Protocol};
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, Items, colored, escaped, pluralize, print};
+use crate::output::{self, Items, colored, escaped_line, pluralize, print};
 use crate::wiring::policies::{LoadedPolicies, PolicyInput, report_note};
 
 mod all;
@@ -27,7 +28,7 @@ use json::AnswerJson;
 ///
 /// Exits with 0 if the connection is allowed, and with 1 if it is denied on any checked port. Exits
 /// with 3 if there is no answer: an endpoint is not found, or the verdict depends on something
-/// unknown, such as the address of a domain name.
+/// unknown, such as the address of a domain name or a policy that cannot be evaluated.
 ///
 /// An endpoint is [NAMESPACE/]NAME, [NAMESPACE/]KIND/NAME, node/NAME, namespace/NAME, an address, a
 /// CIDR outside the cluster, a domain name, world, host, apiserver or entity/ingress. A name needs
@@ -172,7 +173,10 @@ fn answer(
     for (server, transport) in targets {
         let query = Query::parse(&context, from, &server, transport)?;
         query.note.iter().for_each(|note| report_note(note));
-        let answer = checker.answer(&query)?;
+        let mut answer = checker.answer(&query)?;
+        for decision in [&mut answer.explanation.egress, &mut answer.explanation.ingress] {
+            decision.nearest_rule.take_if(|nearest| is_unevaluated(&nearest.rule.tier));
+        }
         answer.notes.iter().for_each(|note| report_note(note));
         answers.push((query, answer));
     }
@@ -229,7 +233,7 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
     let (verdict, colour) = answer_text(answer);
     let protocol = query.protocol.name();
     let connection = format!("{} -> {} {}/{protocol}", query.from, query.to, query.port);
-    let mut text = format!("{}  {}", colored(colour, verdict), escaped(&connection));
+    let mut text = format!("{}  {}", colored(colour, verdict), escaped_line(&connection));
     let mut lines: Vec<String> = answer.families.iter().map(ToString::to_string).collect();
     lines.extend(answer.remarks.iter().cloned());
     let (source, destination) = &answer.endpoints;
@@ -248,7 +252,7 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
         );
     }
     for line in lines {
-        text.push_str(&format!("\n  {}", escaped(&line)));
+        text.push_str(&format!("\n  {}", escaped_line(&line)));
     }
     let Explanation { egress, ingress } = &answer.explanation;
     let denial = if answer.verdict == Verdict::Unknown { "may deny" } else { verdict_name(false) };
@@ -257,11 +261,11 @@ fn text(query: &Query, answer: &QueryAnswer) -> String {
         let verdict = if decision.is_allowed { verdict_name(true) } else { denial };
         text.push_str(&format!(
             "\n  {direction:<7}  {verdict:<width$}  {}",
-            escaped(&decision.reason.to_string())
+            escaped_line(&decision.reason.to_string())
         ));
         if let Some(nearest) = decision.nearest_rule.as_ref().filter(|rule| rule.is_close()) {
             let nearest = describe_nearest(nearest);
-            text.push_str(&format!("\n             {:width$}{}", "", escaped(&nearest)));
+            text.push_str(&format!("\n             {:width$}{}", "", escaped_line(&nearest)));
         }
     }
     text + "\n"

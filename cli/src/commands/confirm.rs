@@ -1,35 +1,34 @@
-//! `confirm`: keeps protect mode after `promote --protect --revert-after`.
+//! `confirm`: ends a trial, and keeps its policies in force.
 
-use std::time::Duration;
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
+use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_proposals::text::{Subcommand, format_duration};
-use netenf_workflow::{Level, UserMessage};
-use netenf_workspace::Session;
-use netenf_workspace::denial_reports::DenialReports;
-use netenf_workspace::step::{self, Confirmation};
+use netenf_workflow::Level;
+use netenf_workspace::step::{self, Outcomes};
 
 use crate::args::{DryRunArgs, GlobalArgs, OutputDir};
 use crate::clock;
 use crate::error::{CommandError, Exit};
 use crate::wiring::StateArgs;
-use crate::wiring::connections::Undecided;
-use crate::wiring::execution::Execute as _;
-use crate::wiring::namespace_report::print_checks;
-use crate::wiring::namespace_selection::NamespaceSelection;
+use crate::wiring::refusal::{self, accept_parser};
 use crate::wiring::selection::{Selection, allow_namespaces, describe_namespaces};
+use crate::wiring::steps::Steps;
 
-mod several;
+/// The namespaces that wait for late flows, each with the end of its wait.
+type Waiting = Vec<(Instant, String)>;
 
 /// End the trial of protect mode, and keep the policies in force
 ///
-/// After promote --protect --revert-after TIME, the agent returns the policy to monitor mode unless
-/// you confirm it in time. It also does so if you can no longer reach the cluster.
+/// On a cluster, promote --protect and prune start a trial. The agent undoes the change unless you
+/// confirm it in time. It also does so if you can no longer reach the cluster.
 ///
-/// For namespace/NAME it waits for late flows, and refuses while the trial has blocked a connection
-/// that nobody has decided, while the source or a node delivers nothing, or if a policy is in monitor mode.
+/// The command waits for late flows. It refuses while the trial has blocked a connection that nobody
+/// has decided, or while a blocked connection could go unseen. For namespace/NAME it also refuses if
+/// a policy is in monitor mode.
 ///
-/// Several namespace/NAME, namespaces -l SELECTOR and namespaces -A do that for each namespace. They
-/// wait together, and a namespace that is not ready holds back no other.
+/// Several namespaces wait together, and a namespace that is not ready holds back no other.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Show what the trial of a namespace has blocked, and keep its policies
@@ -50,14 +49,15 @@ mod several;
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
-    #[command(flatten)]
-    namespaces: NamespaceSelection,
     /// Confirm all policies of the namespace that have a time limit
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// Time that namespace/NAME waits for late reports of blocked connections, instead of a minute
+    /// Time to wait for late reports of blocked connections, instead of a minute
     #[arg(long, value_name = "TIME",  value_parser = clock::parse_seconds)]
     wait: Option<i64>,
+    /// Checks to accept if they fail, such as source
+    #[arg(long, value_name = "CHECK", value_delimiter = ',', value_parser = accept_parser(), hide_possible_values = true)]
+    accept: Vec<CheckName>,
     #[command(flatten)]
     pub(super) output_dir: OutputDir,
     #[command(flatten)]
@@ -66,72 +66,70 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if let Some(namespaces) = args.selection.several_whole_namespaces(global)? {
-        return several::run(global, args, &namespaces.set);
+    let mut steps =
+        Steps::new(global, Subcommand::Confirm, (&args.selection, args.all), args.dry_run)?;
+    steps.refuse_direction()?;
+    if args.output_dir.folder.is_some()
+        && steps.namespaces.is_some()
+        && steps.whole_namespace().is_none()
+    {
+        return Err(CommandError::usage("--output-dir is for one namespace at a time")
+            .with_hint("repeat the command for each namespace/NAME"));
     }
-    args.namespaces.advise_whole_namespaces(global, Subcommand::Confirm);
-    if let Some(name) = args.selection.namespace()? {
-        return confirm_namespace(&global.in_namespace(name).with_store()?, args, name);
-    }
-    let global = &args.namespaces.with_store(global)?;
-    let session = Session::open_for_change(&global.workspace(), "confirm", args.dry_run.mode)?;
-    session.require_applied()?;
-    let mut found =
-        args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
-    if args.namespaces.is_given() {
-        args.namespaces.retain(&mut found, &session.index(&StateArgs::default())?)?;
-    }
-    global.reporter.send(DenialReports::read(&global.workspace()).warnings());
-    session.execute(netenf_workflow::confirm(&session, &found)?)
-}
 
-fn confirm_namespace(
-    global: &GlobalArgs,
-    args: &Args,
-    namespace: &str,
-) -> Result<Exit, CommandError> {
     let wait = if args.dry_run.mode.is_some() { Some(0) } else { args.wait };
-    let (session, first) = check_trial(global, args, namespace, wait, &[])?;
-    if first.wait == 0 {
-        return session.execute_for_namespace(namespace, first.outcome.plan);
+    let (mut outcomes, mut waiting) = confirm(&mut steps, args, None, wait)?;
+
+    // A trial that ends soon gets a shorter wait, which must not shorten that of the others.
+    while let Some((deadline, _)) = waiting.iter().min() {
+        std::thread::sleep(deadline.saturating_duration_since(Instant::now()));
+        let due = waiting.extract_if(.., |(deadline, _)| *deadline <= Instant::now());
+        let due = due.map(|(_, name)| name).collect();
+        outcomes.extend(confirm(&mut steps, args, Some(&due), Some(0))?.0);
     }
 
-    session.report([waiting_message(first.wait)]);
-    drop(session);
-    std::thread::sleep(Duration::from_secs(first.wait.unsigned_abs()));
-
-    let (session, last) = check_trial(global, args, namespace, Some(0), &first.doubts)?;
-    session.execute_for_namespace(namespace, last.outcome.plan)
+    let merged = refusal::merge(outcomes.values().flatten());
+    refusal::report(&merged, steps.global.selected_namespace(), &StateArgs::default());
+    steps.finish(outcomes, |namespace, outcome| {
+        let obstacles = refusal::obstacles(outcome);
+        CommandError::negative(format!(
+            "nothing was confirmed in namespace {namespace}: {obstacles}"
+        ))
+        .with_hint("follow the steps above, and repeat the command before the trial ends")
+    })
 }
 
-fn waiting_message(seconds: i64) -> UserMessage {
-    let time = format_duration(seconds);
-    let text = format!("no undecided connection was blocked so far; waiting {time} for late flows");
-    Level::Info.message(text)
-}
-
-/// The confirmation, if nothing stands in its way. Otherwise that is printed.
-fn check_trial(
-    global: &GlobalArgs,
+/// Confirms the targets that need not wait, and also returns the others.
+fn confirm(
+    steps: &mut Steps<'_>,
     args: &Args,
-    namespace: &str,
+    only: Option<&BTreeSet<String>>,
     wait: Option<i64>,
-    reported: &[UserMessage],
-) -> Result<(Session, Confirmation), CommandError> {
-    let session = Session::open_for_change(&global.workspace(), "confirm", args.dry_run.mode)?;
-    let confirmation = step::confirm(&session, namespace, wait)?;
-    if reported.is_empty() {
-        session.report(confirmation.doubts.iter().cloned());
-    }
+) -> Result<(Outcomes, Waiting), CommandError> {
+    let (session, targets) = steps.open(only)?;
+    let requirements = Requirements { accept: args.accept.clone(), ..Requirements::default() };
+    let confirmations = step::confirm(&session, &targets, &requirements, wait)?;
+    let started = Instant::now();
 
-    let outcome = &confirmation.outcome;
-    if !outcome.is_refused() {
-        return Ok((session, confirmation));
+    let longest = confirmations.values().flatten().map(|confirmation| confirmation.wait).max();
+    let mut outcomes = Outcomes::new();
+    let mut waiting = Waiting::new();
+    for (name, result) in confirmations {
+        match result {
+            Ok(confirmation) if confirmation.wait > 0 => {
+                let time = Duration::from_secs(confirmation.wait.unsigned_abs());
+                waiting.push((started + time, name));
+            }
+            result => outcomes.extend([(name, result.map(|confirmation| confirmation.outcome))]),
+        }
     }
-    let state = &StateArgs::default();
-    let connections = &outcome.undecided;
-    Undecided { connections, namespace: Some(namespace), state, is_release: false }.print()?;
-    print_checks(outcome)?;
-    Err(CommandError::negative(format!("nothing was confirmed in namespace {namespace}"))
-        .with_hint("follow the steps above, and repeat the command before the trial ends"))
+    steps.write(&session, &targets, &mut outcomes)?;
+
+    if let Some(seconds @ 1..) = longest {
+        let time = format_duration(seconds);
+        let text =
+            format!("no undecided connection was blocked so far; waiting {time} for late flows");
+        session.report([Level::Info.message(text)]);
+    }
+    Ok((outcomes, waiting))
 }

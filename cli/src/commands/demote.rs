@@ -1,54 +1,52 @@
 //! `demote`: returns policies to monitor mode, or turns them into proposals again.
 
+use std::collections::BTreeSet;
+
 use clap::ValueEnum;
 use netenf_proposals::lifecycle::DemotionTarget;
 use netenf_proposals::text::Subcommand;
 use netenf_workflow::{Level, Plan};
-use netenf_workspace::Session;
-use netenf_workspace::{retry, step};
+use netenf_workspace::step::{self, Outcomes};
+use netenf_workspace::{Session, retry};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{can_ask, pluralize};
 use crate::wiring::StateArgs;
 use crate::wiring::execution::Execute as _;
-use crate::wiring::namespace_selection::NamespaceSelection;
 use crate::wiring::selection::{Selection, allow_namespaces, describe_namespaces};
+use crate::wiring::steps::{Steps, is_ready};
 
-mod several;
-
-/// Take a policy one step back: from protect to monitor, or from monitor to a proposal
+/// Stop blocking: return policies to monitor mode
 ///
-/// A policy in monitor mode blocks nothing and still reports violations. A policy that becomes a
-/// proposal again keeps its evidence, and learning continues.
+/// A policy in monitor mode blocks nothing and still reports violations. Repeating the command changes
+/// nothing. Only --to proposal goes further: the policy becomes a proposal, keeps its evidence, and
+/// learns new rules again.
 ///
-/// It takes whole namespaces as namespace/NAME, namespaces -l SELECTOR or namespaces -A. While one of
-/// their policies protects, they all go back only to monitor mode.
+/// It takes whole namespaces as namespace/NAME, namespaces -l SELECTOR or namespaces -A.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Stop blocking, and continue to report violations
-  kubectl netenf demote deployment/web --to monitor -n shop --dir policies
+  kubectl netenf demote deployment/web -n shop --dir policies
 
   # Turn the policies of a workload into proposals again
   kubectl netenf demote deployment/web --to proposal -n shop --dir policies
 
   # Stop blocking in two namespaces
-  kubectl netenf demote namespace/shop namespace/billing --to monitor
+  kubectl netenf demote namespace/shop namespace/billing
 
   # Show what would change for all policies of a namespace
-  kubectl netenf demote --all --to monitor -n shop --dir policies --dry-run")]
+  kubectl netenf demote --all -n shop --dir policies --dry-run")]
 #[command(mut_arg("names", describe_namespaces), mut_arg("selector", allow_namespaces))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
-    #[command(flatten)]
-    namespaces: NamespaceSelection,
     /// Demote all policies of the namespace
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// State to return to; one step back by default
-    #[arg(long, value_enum, value_name = "STATE")]
-    to: Option<Target>,
+    /// State to return to
+    #[arg(long, value_enum, value_name = "STATE", default_value_t = Target::Monitor)]
+    to: Target,
     /// Stop enforcing until promote --resume, without changing a spec, so that a sync from Git does not undo it
     #[arg(long, conflicts_with = "to")]
     suspend: bool,
@@ -71,31 +69,30 @@ enum Target {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if let Some(namespaces) = args.selection.several_whole_namespaces(global)? {
-        return several::run(global, args, &namespaces.set);
-    }
-    args.namespaces.advise_whole_namespaces(global, Subcommand::Demote);
+    let mut steps =
+        Steps::new(global, Subcommand::Demote, (&args.selection, args.all), args.dry_run)?;
+    steps.refuse_direction()?;
+    let reporter = steps.global.reporter.clone();
 
-    // A second step back would go further than the first.
-    let Some(target) = args.to else { return demote(global, args, None) };
-    let demote_to =
-        |target| retry::on_new_traffic(&global.reporter, || demote(global, args, Some(target)));
-    if target == Target::Proposal && needs_monitor_mode_first(global, args)? {
-        let exit = demote_to(Target::Monitor)?;
-        if exit != Exit::Done {
-            return Ok(exit);
-        }
+    let mut to = args.to;
+    if to == Target::Proposal && needs_monitor_mode_first(&steps, args)? {
+        to = Target::Monitor;
     }
-    demote_to(target)
+    let mut outcomes =
+        retry::each_on_new_traffic(&reporter, |only| demote(&mut steps, args, only, to))?;
+    if to != args.to && outcomes.values().all(is_ready) && steps.has_agent_acted() {
+        outcomes =
+            retry::each_on_new_traffic(&reporter, |only| demote(&mut steps, args, only, args.to))?;
+    }
+    steps.finish(outcomes, |namespace, _| {
+        CommandError::negative(format!("nothing was demoted in namespace {namespace}"))
+    })
 }
 
-fn needs_monitor_mode_first(global: &GlobalArgs, args: &Args) -> Result<bool, CommandError> {
-    let is_whole = args.selection.namespace()?.is_some() || args.all || args.namespaces.is_given();
-    if is_whole || args.dry_run.mode.is_some() {
-        return Ok(false);
-    }
-    let global = &args.namespaces.with_store(global)?;
-    if global.cluster.is_none() {
+fn needs_monitor_mode_first(steps: &Steps<'_>, args: &Args) -> Result<bool, CommandError> {
+    let global = &steps.global;
+    let is_whole = steps.namespaces.is_some() || args.all;
+    if is_whole || args.dry_run.mode.is_some() || global.cluster.is_none() {
         return Ok(false);
     }
     let session = Session::open(&global.workspace())?;
@@ -103,59 +100,48 @@ fn needs_monitor_mode_first(global: &GlobalArgs, args: &Args) -> Result<bool, Co
     Ok(step::needs_monitor_mode_first(&session, &found))
 }
 
-fn demote(global: &GlobalArgs, args: &Args, to: Option<Target>) -> Result<Exit, CommandError> {
-    let namespace = args.selection.namespace()?;
-    let named = namespace.map(|name| global.in_namespace(name));
-    let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
-    let session = Session::open_for_change(&global.workspace(), "demote", args.dry_run.mode)?;
-    let mut found =
-        args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
-    let execute = |plan| match namespace {
-        Some(name) => session.execute_for_namespace(name, plan),
-        None => session.execute(plan),
-    };
-    let names_objects = args.state.has_files() || !args.state.other_flags().is_empty();
-    let needs_objects = names_objects || args.namespaces.is_given();
-    let index = needs_objects.then(|| session.index(&args.state)).transpose()?;
-    if let Some(index) = &index {
-        args.namespaces.retain(&mut found, index)?;
-    }
-    if args.suspend {
-        let plan = step::suspend(&session, &found, index.as_ref())?;
-        return Ok(session.await_agent_quietly(execute(plan)?)?.0);
-    }
-
-    let mut plan = step::demote(&session, &found, namespace, to.map(Target::into))?;
-    if namespace.is_some() || args.all || args.namespaces.is_given() {
-        let proposals = count_proposals(&plan);
-        ask_about_proposals(&session, args, &mut plan, proposals)?;
-    }
-    let exit = execute(plan)?;
-    step::report_side_effects(&session, &found, || {
-        index.map_or_else(|| session.index(&args.state), Ok)
-    });
-    session.await_agent(exit)
-}
-
-fn count_proposals(plan: &Plan) -> usize {
-    plan.objects().filter(|object| object.as_proposal().is_some()).count()
-}
-
-/// Asks on a terminal before the policies of whole namespaces become `proposals`. It shows the warnings
-/// of `plan` first.
-fn ask_about_proposals(
-    session: &Session,
+fn demote(
+    steps: &mut Steps<'_>,
     args: &Args,
-    plan: &mut Plan,
-    proposals: usize,
-) -> Result<(), CommandError> {
-    if proposals == 0 || args.yes || !can_ask() {
+    only: Option<&BTreeSet<String>>,
+    to: Target,
+) -> Result<Outcomes, CommandError> {
+    let (session, targets) = steps.open(only)?;
+    let objects = session.given_index(&args.state)?;
+    let namespaces =
+        targets.with_policies(&session, || session.index_or_known(objects.as_ref()))?;
+    let mut selected = targets.in_each(&namespaces);
+    if args.suspend {
+        let mut outcomes = step::suspend(&session, &selected, objects.as_ref());
+        steps.write(&session, &targets, &mut outcomes)?;
+        return Ok(outcomes);
+    }
+
+    let mut outcomes = step::demote(&session, &selected, to.into());
+    if (targets.are_whole() || args.all) && !args.yes && can_ask() {
+        ask_about_proposals(&session, &outcomes)?;
+    }
+    steps.write(&session, &targets, &mut outcomes)?;
+
+    selected.retain(|target| outcomes[target.namespace].is_ok());
+    let demoted: Vec<_> = selected.iter().flat_map(|target| target.stored(&session)).collect();
+    step::report_side_effects(&session, &demoted, || {
+        objects.map_or_else(|| session.index(&args.state), Ok)
+    });
+    Ok(outcomes)
+}
+
+/// Asks before the policies of whole namespaces become proposals.
+fn ask_about_proposals(session: &Session, outcomes: &Outcomes) -> Result<(), CommandError> {
+    let written = outcomes.values().flatten().flat_map(|outcome| outcome.plan.objects());
+    let count = written.filter(|object| object.as_proposal().is_some()).count();
+    if count == 0 {
         return Ok(());
     }
-    plan.warnings.push(Level::Warning.message(
-        "a proposal turns new traffic into rules; monitor mode (--to monitor) already blocks nothing",
-    ));
-    session.confirm(plan, &format!("turn policies back into {}", pluralize(proposals, "proposal")))
+
+    let text = "a proposal turns new traffic into rules; monitor mode already blocks nothing";
+    let mut plan = Plan { warnings: vec![Level::Note.message(text)], ..Plan::default() };
+    session.confirm(&mut plan, &format!("turn policies back into {}", pluralize(count, "proposal")))
 }
 
 impl From<Target> for DemotionTarget {

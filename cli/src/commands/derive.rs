@@ -6,7 +6,7 @@ use clap::ValueEnum;
 use netenf_api::Mode;
 use netenf_client::ClientError;
 use netenf_derive::backend::{self, delivery};
-use netenf_derive::{Derivation, Language, NoEnforcer};
+use netenf_derive::{Derivation, Language, NoEnforcer, Policy};
 use netenf_objects::object::Detail;
 use netenf_proposals::advice;
 use netenf_proposals::suggestion::Subcommand;
@@ -17,58 +17,53 @@ use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report};
 use crate::typed_command;
+use crate::wiring::derivation::gaps::{self, Gap};
+use crate::wiring::derivation::store::{self, NativeFiles};
 use crate::wiring::derivation::{
-    DeriveArgs, Inputs, Secrets, has_agent_for_istio, is_incomplete, lacks_objects, no_enforcer,
-    other_backend_error, still_blocked, store, summary,
+    DeriveArgs, Inputs, Secrets, check_internet, has_agent_for_istio, no_enforcer,
+    other_backend_error, summary,
 };
 use crate::wiring::form;
 
-mod audit;
 mod explain;
 mod readable;
-
-/// The policies of applications have no monitor mode, so they would block at once what is missing.
-const NEXT_IF_INCOMPLETE: &str = "next: supply what the warnings above ask for, and derive again; for workloads that run, promote namespace/NAME monitors first";
-
-/// The value of `--against` for the cluster's own policies.
-const CLUSTER: &str = "cluster";
 
 /// Derive policies from manifests, before there is any traffic
 ///
 /// Finds the connections that the manifests declare: addresses in variables, arguments, ConfigMaps
-/// and Secrets, routes, load balancers, webhooks, scrapes and intents. Each gets an egress rule for
-/// its client and an ingress rule for its server.
+/// and Secrets, routes, load balancers, webhooks, scrapes and intents.
 ///
-/// Prints NetworkPolicies, or CiliumNetworkPolicies for Cilium, with a default-deny policy for each
-/// namespace. With --dir or --save it stores proposals instead, together with what was learned.
-/// Without manifests it reads the workloads that run in the namespace.
+/// Prints the ingress boundary of each application: its pods may call each other, only declared
+/// callers get in, and egress stays open. Pods that another policy has closed are left out. With
+/// --scope workload it prints a policy for each workload, and a default-deny. With --dir or --save it
+/// stores proposals instead, together with what was learned. Without manifests it reads the
+/// workloads that run in the namespace.
 ///
-/// Exits with 1 if a document cannot be read, workloads are not rendered, or the policies would deny a
-/// connection that they were written for; the rest is still used.
+/// If the policies may block a needed connection, it prints none, lists the gaps with their answers,
+/// and exits with 1.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
-  # Begin here: close the boundary of each application, and leave its inside open
-  kubectl netenf derive -f manifests --enforcer calico --scope application
-
-  # Print narrow policies for files, or for what runs in a namespace; -k and --chart render first
+  # Print the boundary for files, or for what runs in a namespace; -k and --chart render first
   kubectl netenf derive -f manifests --enforcer calico
   kubectl netenf derive -n shop
 
-  # Print them short and with comments, or as a template for the chart
-  kubectl netenf derive -f manifests --enforcer calico --form compact
+  # Close egress too, and let only web reach the internet
+  kubectl netenf derive -f manifests --enforcer calico --direction egress --internet web
+
+  # Print it as a template for the chart
   kubectl netenf derive -f manifests --enforcer calico --form helm --release shop
 
+  # Allow each workload only its declared connections
+  kubectl netenf derive -f manifests --enforcer calico --scope workload
+
   # Print intents to complete with what the manifests do not show
-  kubectl netenf derive -f manifests --enforcer calico --form intent
+  kubectl netenf derive -f manifests --enforcer calico --scope workload --form intent
 
   # Show why each rule exists, and what the manifests leave open
   kubectl netenf derive -f manifests --enforcer calico --explain
 
   # Store proposals to review and monitor
-  kubectl netenf derive -f manifests --enforcer calico --dir policies
-
-  # In CI: do the policies in a folder block a declared connection?
-  kubectl netenf derive -f manifests --against ../main/policies --fail-on blocked")]
+  kubectl netenf derive -f manifests --enforcer calico --dir policies")]
 #[command(mut_args = form::with_lone_release)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent flags")]
 pub(crate) struct Args {
@@ -87,36 +82,29 @@ pub(crate) struct Args {
     #[arg(long, conflicts_with = "cluster_state")]
     from_cluster: bool,
     /// Store proposals in the cluster
-    #[arg(long, conflicts_with_all = ["against", "cluster_state"])]
+    #[arg(long, conflicts_with = "cluster_state")]
     save: bool,
     /// Print each connection with its evidence, and all findings, instead of objects
-    #[arg(long, conflicts_with = "against")]
-    explain: bool,
-    /// Compare the connections with the policies in a file or folder, or in the cluster
-    #[arg(long, value_name = "PLACE|cluster")]
-    against: Option<PathBuf>,
-    /// With --against, the differences for which the exit code is 1
-    #[arg(long, value_enum, requires = "against", default_value_t = audit::FailOn::Any, value_name = "WHAT")]
-    fail_on: audit::FailOn,
-    /// Kind of objects to print
-    #[arg(long, value_enum, default_value_t = Form::Native, value_name = "FORM")]
-    form: Form,
-    /// Annotate the objects so that this tool applies them before workloads and hooks
-    #[arg(long, value_enum, value_name = "TOOL", conflicts_with_all = ["against", "explain", "save"])]
-    order_for: Option<Tool>,
-    /// Print and store nothing, and exit with 3, if a document cannot be read
     #[arg(long)]
-    strict: bool,
+    explain: bool,
+    /// Kind of objects to print; by default compact, and native with -o json or --order-for
+    #[arg(long, value_enum, value_name = "FORM")]
+    form: Option<Form>,
+    /// Annotate the objects so that this tool applies them before workloads and hooks
+    #[arg(long, value_enum, value_name = "TOOL", conflicts_with_all = ["explain", "save"])]
+    order_for: Option<Tool>,
     #[command(flatten)]
     dry_run: DryRunArgs,
-    /// Output: yaml or json for objects, json for --explain and --against
+    /// Output: yaml or json for objects, json for --explain
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<Format>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Form {
-    #[value(help = "NetworkPolicy or CiliumNetworkPolicy, which the cluster enforces")]
+    #[value(help = "NetworkPolicy or CiliumNetworkPolicy, short and with comments")]
+    Compact,
+    #[value(help = "The same objects, one for each workload and direction")]
     Native,
     #[value(help = "WorkloadNetworkPolicy in monitor mode, which the agent evaluates")]
     Monitor,
@@ -126,8 +114,6 @@ enum Form {
     Proposal,
     #[value(help = "NetworkIntent to complete, with the unknown peers and the hints")]
     Intent,
-    #[value(help = "The native objects, short and with comments, for a review")]
-    Compact,
     #[value(help = "The compact form as a template for the application's chart")]
     Helm,
 }
@@ -163,15 +149,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         )
         .with_hint("use one of them, and check NETENF_DIR"));
     }
-    if args.form != Form::Helm {
+    if args.form != Some(Form::Helm) {
         form::check_release(args.input.rendered())?;
     }
     let is_running = args.running || !args.input.has_source();
     args.check_flags(is_running)?;
-    let needs_cluster = is_running
-        || args.save
-        || args.from_cluster
-        || args.against.as_deref() == Some(CLUSTER.as_ref());
+    let needs_cluster = is_running || args.save || args.from_cluster;
     let mut live = needs_cluster.then(|| connect(global, &args.input)).transpose()?;
     let namespace =
         live.as_ref().unwrap_or(global).namespace.clone().unwrap_or_else(|| "default".to_owned());
@@ -190,7 +173,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         }
         inputs.fetch(cluster)?;
     }
-    match args.input.derive(&inputs, args.against.as_ref().map(|_| audit::ANY_ENFORCER)) {
+    match args.input.derive(&inputs) {
         Ok(derivation) => return args.finish(global, live.as_ref(), &derivation, &inputs),
         Err(NoEnforcer::NotFound) if live.is_none() && args.cluster_state.is_empty() => {}
         Err(error) => return Err(no_enforcer(error)),
@@ -204,7 +187,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         CommandError::from(error).with_hint(format!("or do without the cluster: {command}"))
     })?;
     live = Some(GlobalArgs { cluster: Some(cluster), dir: None, ..global.clone() });
-    let derivation = args.input.derive(&inputs, None).map_err(no_enforcer)?;
+    let derivation = args.input.derive(&inputs).map_err(no_enforcer)?;
     args.finish(global, live.as_ref(), &derivation, &inputs)
 }
 
@@ -231,9 +214,15 @@ fn connect(global: &GlobalArgs, input: &DeriveArgs) -> Result<GlobalArgs, Comman
 // === impl Args ===
 
 impl Args {
+    /// Whether it reads a cluster, if only to find the network plugin.
+    pub(crate) fn may_use_cluster(&self) -> bool {
+        let looks_for_plugin = self.input.enforcer.is_none() && self.cluster_state.is_empty();
+        self.running || self.from_cluster || !self.input.has_source() || looks_for_plugin
+    }
+
     fn check_flags(&self, is_running: bool) -> Result<(), CommandError> {
-        let is_not_printed =
-            self.save || self.explain || self.against.is_some() || self.order_for.is_some();
+        self.input.check_scope()?;
+        let is_not_printed = self.save || self.explain || self.order_for.is_some();
         let (message, hint) = if is_running && !self.cluster_state.is_empty() {
             ("--cluster-state needs manifests", "give them with -f, -k or --chart")
         } else if self.read_secrets && !is_running {
@@ -241,22 +230,23 @@ impl Args {
                 "--read-secrets is for workloads that run",
                 "add --running, or give the Secrets with -f",
             )
-        } else if self.form.is_only_text() && (is_not_printed || self.output == Some(Format::Json))
+        } else if self.form.is_some_and(Form::is_only_text)
+            && (is_not_printed || self.output == Some(Format::Json))
         {
             (
-                if self.form == Form::Intent {
+                if self.form == Some(Form::Intent) {
                     "--form intent only prints YAML"
                 } else {
                     "--form compact and --form helm only print YAML"
                 },
-                "leave out --save, --explain, --against, --order-for and -o",
+                "leave out --save, --explain, --order-for and -o",
             )
         } else if self.input.is_for_applications()
-            && (self.against.is_some() || matches!(self.form, Form::Monitor | Form::Protect))
+            && matches!(self.form, Some(Form::Monitor | Form::Protect))
         {
             (
-                "--against, --form monitor and --form protect are for narrow policies",
-                "leave out --scope application",
+                "--form monitor and --form protect need --scope workload",
+                "add it, or leave out --form",
             )
         } else {
             return Ok(());
@@ -264,7 +254,13 @@ impl Args {
         Err(CommandError::usage(message).with_hint(hint))
     }
 
-    /// Prints, stores or compares the result. `live` has the cluster, if it was read.
+    /// The form that is printed.
+    fn form(&self) -> Form {
+        let needs_objects = self.output == Some(Format::Json) || self.order_for.is_some();
+        self.form.unwrap_or(if needs_objects { Form::Native } else { Form::Compact })
+    }
+
+    /// Prints or stores the result. `live` has the cluster, if it was read.
     fn finish(
         &self,
         global: &GlobalArgs,
@@ -272,115 +268,131 @@ impl Args {
         derivation: &Derivation<'_>,
         inputs: &Inputs,
     ) -> Result<Exit, CommandError> {
-        self.input.check_internet(derivation)?;
-        summary::report_errors(derivation);
-        if self.strict && is_incomplete(derivation) {
-            return Err(CommandError::failed(
-                "nothing was derived, since a document cannot be read",
-            )
-            .with_hint("correct it, or run without --strict to use the others"));
-        }
-        let is_json = self.output == Some(Format::Json);
-        if let Some(place) = &self.against {
-            return audit::run(
-                global,
-                live.filter(|_| place.as_os_str() == CLUSTER),
-                (place, self.input.state_args()),
-                (derivation, inputs),
-                (self.fail_on, is_json),
-            );
-        }
-        let store = live.filter(|_| self.save).or(global.folder().map(|_| global));
-        let store = store.filter(|_| !self.form.is_only_text());
-        let policies = match (store, self.form) {
-            (None, Form::Native | Form::Intent | Form::Compact | Form::Helm) => {
-                derivation.policies(derivation.enforcer.language)
-            }
-            (None, Form::Monitor | Form::Protect) => derivation.agent_policies(),
-            (Some(_), _) | (None, Form::Proposal) => derivation.proposals(),
-        };
-        let form = if store.is_some() { Form::Proposal } else { self.form };
-        let objects = form.objects(derivation, inputs, &policies);
-        let mode =
-            if form.is_native() || form == Form::Protect { Mode::Protect } else { Mode::Monitor };
-        let blocked = still_blocked(derivation, inputs, &policies, &objects, mode);
-        let mut exit = if lacks_objects(derivation) || !blocked.is_empty() {
-            Exit::Negative
-        } else {
-            Exit::Done
-        };
-        if let Some(store) = store {
-            exit = store::write(store, derivation, &policies, self.dry_run, self.explain, exit)?;
-        } else if !self.explain {
-            self.print_objects(derivation, inputs, &policies, objects)?;
-        }
-        // What the proposals lack is left to learning.
-        let policies = if self.input.is_for_applications() {
-            derivation.policies(derivation.enforcer.language)
-        } else {
-            policies
-        };
-        if self.explain {
-            print(&if is_json {
-                explain::json(derivation, &policies)?
-            } else {
-                explain::text(derivation, &policies)
-            })?;
-        } else {
-            summary::report_warnings(derivation, &policies);
-        }
-        if store.is_none() && self.form != Form::Proposal {
-            summary::report_assumptions(derivation);
-        }
+        check_internet(derivation)?;
+        self.input.require_readable(derivation, "nothing was derived")?;
         summary::report_counts(derivation, inputs);
-        if !blocked.is_empty() {
-            summary::report_blocked(&blocked);
-            return Ok(exit);
-        }
-        let is_incomplete = summary::report_missing(derivation, &policies);
-        summary::report_applications(derivation);
-        if is_incomplete && self.input.is_for_applications() {
-            report(NEXT_IF_INCOMPLETE);
+
+        let store = live.filter(|_| self.save).or(global.folder().map(|_| global));
+        let store = store.filter(|_| !self.form.is_some_and(Form::is_only_text));
+        let form = if store.is_some() { Form::Proposal } else { self.form() };
+        let policies = form.policies(derivation);
+        let objects = form.objects(derivation, inputs, &policies);
+        let gaps = if form == Form::Proposal && self.input.is_for_applications() {
+            // What the proposals lack behind the boundary is left to learning.
+            let boundary = Form::Native.policies(derivation);
+            gaps::find(derivation, inputs, &boundary, &[], form.mode())
         } else {
-            self.report_next_step(derivation, store.is_some());
+            gaps::find(derivation, inputs, &policies, &objects, form.mode())
+        };
+        let gaps = self.input.unaccepted(gaps);
+
+        if let Some(store) = store {
+            return self.store(store, derivation, &policies, &gaps);
+        }
+        if self.explain {
+            self.print_explanation(derivation, &policies)?;
+            return Ok(Exit::Done);
+        }
+        let can_wait = |gap: &Gap| form.mode() == Mode::Monitor && gap.check.can_wait();
+        if form == Form::Intent || gaps.iter().all(can_wait) {
+            gaps::report_all(&gaps);
+        } else {
+            let error = self.input.refuse(&gaps, "no policy was printed");
+            error.map_err(|error| self.with_hint_for_secrets(error, derivation))?;
+        }
+
+        self.print_objects(derivation, inputs, &policies, objects)?;
+        if !matches!(form, Form::Intent | Form::Proposal) {
+            summary::report_effect(derivation, &policies);
+        }
+        self.report_next_step(derivation);
+        Ok(Exit::Done)
+    }
+
+    /// Stores the proposals, which block nothing, whatever the gaps are.
+    fn store(
+        &self,
+        store: &GlobalArgs,
+        derivation: &Derivation<'_>,
+        policies: &[Policy<'_>],
+        gaps: &[Gap],
+    ) -> Result<Exit, CommandError> {
+        let has_native_files = !self.input.is_for_applications() && store.folder().is_some();
+        let native_files = if has_native_files && gaps.is_empty() {
+            NativeFiles::Write
+        } else {
+            NativeFiles::Keep
+        };
+        let exit =
+            store::write(store, derivation, policies, native_files, self.dry_run, self.explain)?;
+        if self.explain {
+            self.print_explanation(derivation, policies)?;
+        }
+
+        if has_native_files {
+            self.input.refuse(gaps, "the proposals are stored, but no default-deny")?;
+        } else if gaps.iter().all(|gap| gap.check.can_wait()) {
+            gaps::report_all(gaps);
+        } else {
+            self.input.refuse(gaps, "the stored proposals are incomplete")?;
+        }
+
+        if let Some(namespace) = derivation.managed_namespaces.first() {
+            let mut command = Subcommand::Promote.with([format!("namespace/{namespace}")]);
+            if !self.input.is_for_applications() {
+                command = command.with(["--scope", "workload"]);
+            }
+            output::report_advice(advice!["next: to monitor these proposals, run ", command]);
         }
         Ok(exit)
     }
 
-    fn report_next_step(&self, derivation: &Derivation<'_>, is_stored: bool) {
+    /// Adds that the Secrets of running workloads can be read, if that may answer a gap.
+    fn with_hint_for_secrets(
+        &self,
+        error: CommandError,
+        derivation: &Derivation<'_>,
+    ) -> CommandError {
+        let is_running = self.running || !self.input.has_source();
+        let lacks_secret = derivation.unread_addresses.iter().any(|unread| unread.kind == "Secret");
+        if is_running && lacks_secret && !self.read_secrets {
+            error.with_hint("to find the addresses in Secrets, add --read-secrets")
+        } else {
+            error
+        }
+    }
+
+    fn print_explanation(
+        &self,
+        derivation: &Derivation<'_>,
+        policies: &[Policy<'_>],
+    ) -> Result<(), CommandError> {
+        print(&match self.output {
+            Some(Format::Json) => explain::json(derivation, policies)?,
+            Some(Format::Yaml) | None => explain::text(derivation, policies),
+        })
+    }
+
+    fn report_next_step(&self, derivation: &Derivation<'_>) {
         if !derivation.workloads.values().any(|workload| workload.is_managed) {
             return report("next: add the manifests of the workloads, or use --running");
         }
-        if self.input.is_for_applications() {
-            return report(if is_stored {
-                "next: enforce the boundary with apply --scope application, and promote the proposals once traffic has confirmed them"
-            } else {
-                "next: apply the policies, store narrow proposals with --save, and promote them once traffic has confirmed them"
-            });
-        }
-        if is_stored {
-            let command = Subcommand::Promote.with(["--all"]);
-            return output::report_advice(advice![
-                "next: to monitor these proposals, run ",
-                command
-            ]);
-        }
 
-        let safer = |advice: &str, flag, value| {
-            let command = typed_command::with_flag(flag, value);
-            format!("these policies block as soon as you apply them; {advice}, run: {command}")
-        };
-        let step = match self.form {
+        let step = match self.form() {
             Form::Intent => {
                 "complete these intents, save them in a file, and add it with -f".to_owned()
             }
             Form::Monitor => {
                 "apply these policies, and protect when no violations appear".to_owned()
             }
-            Form::Proposal => "apply these proposals, and promote them to monitor mode".to_owned(),
-            Form::Protect => safer("to monitor first", "--form", "monitor"),
+            Form::Proposal => "apply these proposals, and promote their namespace".to_owned(),
+            Form::Protect => format!(
+                "these policies block as soon as you apply them; to monitor first, run: {}",
+                typed_command::with_flag("--form", "monitor")
+            ),
             Form::Native | Form::Compact | Form::Helm => {
-                safer("to leave the traffic inside the application open", "--scope", "application")
+                "deploy these policies with the manifests; they block as soon as they are applied"
+                    .to_owned()
             }
         };
         report(&escaped(&format!("next: {step}")));
@@ -390,10 +402,10 @@ impl Args {
         &self,
         derivation: &Derivation<'_>,
         inputs: &Inputs,
-        policies: &[netenf_derive::Policy<'_>],
+        policies: &[Policy<'_>],
         mut objects: Vec<Value>,
     ) -> Result<(), CommandError> {
-        match self.form {
+        match self.form() {
             Form::Intent => return print(&escaped(&backend::intent::templates(derivation))),
             Form::Compact => {
                 return readable::print_compact(inputs, &readable::sources(policies, objects));
@@ -410,12 +422,7 @@ impl Args {
                 Tool::ArgoCd => delivery::Tool::ArgoCd,
                 Tool::Helm => delivery::Tool::Helm,
             };
-            for server in delivery::annotate(derivation, policies, &mut objects, tool) {
-                report(&escaped(&format!(
-                    "warning: {server}: if it runs without a policy, only the hooks reach it until they end; \
-                     release the policies once without --order-for first"
-                )));
-            }
+            delivery::annotate(derivation, &mut objects, tool);
         }
         print(&match self.output {
             Some(Format::Json) => {
@@ -433,9 +440,22 @@ impl Args {
 // === impl Form ===
 
 impl Form {
-    /// Whether it has the objects that the network plugin enforces.
-    const fn is_native(self) -> bool {
-        matches!(self, Self::Native | Self::Compact | Self::Helm)
+    /// Whether its objects block once they are applied.
+    const fn mode(self) -> Mode {
+        match self {
+            Self::Native | Self::Compact | Self::Helm | Self::Protect => Mode::Protect,
+            Self::Monitor | Self::Proposal | Self::Intent => Mode::Monitor,
+        }
+    }
+
+    fn policies<'a>(self, derivation: &'a Derivation<'a>) -> Vec<Policy<'a>> {
+        match self {
+            Self::Native | Self::Intent | Self::Compact | Self::Helm => {
+                derivation.policies(derivation.enforcer.language)
+            }
+            Self::Monitor | Self::Protect => derivation.agent_policies(),
+            Self::Proposal => derivation.proposals(),
+        }
     }
 
     /// Whether it has comments, so that it can neither be stored nor be printed as JSON.
@@ -447,7 +467,7 @@ impl Form {
         self,
         derivation: &Derivation<'_>,
         inputs: &Inputs,
-        policies: &[netenf_derive::Policy<'_>],
+        policies: &[Policy<'_>],
     ) -> Vec<Value> {
         let with_default_deny = |mut objects: Vec<Value>, language| {
             objects.extend(backend::default_deny_policies(derivation, language));

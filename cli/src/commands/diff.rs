@@ -1,4 +1,4 @@
-//! `diff`: compares proposals with policies, two folders, or policies with recorded traffic.
+//! `diff`: compares proposals with policies, two folders, or a draft with the policies in force.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -26,7 +26,6 @@ mod line;
 mod namespace;
 mod other_policies;
 mod pair;
-mod traffic;
 mod without_rule;
 
 use line::{Change, Line};
@@ -38,22 +37,18 @@ const MAX_OTHERS: usize = 10;
 /// The texts of the native policies that `derive` wrote, by their paths in the folder.
 type NativeFiles = BTreeMap<String, String>;
 
-/// Show what promoting would allow, or what protecting would have denied
+/// Show what promoting would allow, or what a draft would deny
 ///
 /// Compares each proposal with the policy of the same name, or with --base an older folder with this
 /// one. Each line is a rule: + is new, - is removed, ~ is another port of a known peer or another
 /// mode, and ? is traffic without a rule, such as a violation. Exits with 1 if there is a
 /// difference. For namespace/NAME it lists connections instead of the rules of each object. With
-/// --against-traffic, lists the recorded connections that the policies and
-/// proposals would deny if they protected. With --draft or --delete, lists what a change of any
-/// policies would deny of the recorded connections, and what it would newly allow.
+/// --draft or --delete, lists what a change of any policies would deny of the recorded connections,
+/// and what it would newly allow.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # What promoting a workload's proposals would allow
   kubectl netenf diff deployment/web -n shop --dir policies
-
-  # What protecting everything would have denied
-  kubectl netenf diff --against-traffic --dir policies
 
   # What a policy of any kind would deny and allow, before it is applied
   kubectl netenf diff --draft default-deny.yaml -n shop --dir policies --cluster-state state.yaml
@@ -69,9 +64,6 @@ pub(crate) struct Args {
     /// Older folder to compare with the one of --dir
     #[arg(long, value_name = "DIR")]
     base: Option<PathBuf>,
-    /// List recorded connections that the selected objects would deny if they protected
-    #[arg(long, group = "evaluation")]
-    against_traffic: bool,
     /// Compare which workloads may connect by all policies together: now and once everything
     /// protects, or with --base in the two folders
     #[arg(long, group = "evaluation", conflicts_with = "selector")]
@@ -106,19 +98,11 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     if args.connectivity {
         return args.compare_connectivity(global);
     }
-    if args.against_traffic && args.base.is_some() {
-        return Err(CommandError::usage("--against-traffic takes no --base").with_hint(
-            "try a policy with --draft, or give the cluster's objects with --cluster-state",
-        ));
-    }
-    let is_summary = args.output == Format::Text && args.base.is_none() && !args.against_traffic;
-    let namespace = args.selection.namespace().ok().flatten().filter(|_| is_summary);
+    let is_summary = args.output == Format::Text && args.base.is_none();
+    let namespace = args.selection.namespace().filter(|_| is_summary);
     let global =
         &namespace.map_or_else(|| global.clone(), |name| global.in_namespace(name)).with_store()?;
     let mut session = Session::open(&global.workspace())?;
-    if args.against_traffic {
-        return args.compare_traffic(global, &session);
-    }
     if matches!(args.output, Format::Text | Format::Markdown) {
         session.add_recent_use();
     }

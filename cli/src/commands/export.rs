@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use netenf_analysis::connection::lookup;
+use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_analysis::query::qualified_name;
+use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::root_policy::find_reach;
 use netenf_api::metadata::is_of_workload;
 use netenf_api::{Mode, WorkloadNetworkPolicy};
@@ -24,7 +26,7 @@ use netenf_proposals::protection::Protection;
 use netenf_proposals::text::Subcommand;
 use netenf_proposals::{advice, native_policy};
 use netenf_store::{Resource, Stored};
-use netenf_workflow::StoreView as _;
+use netenf_workflow::{PromoteRequest, StoreView as _};
 use netenf_workspace::Session;
 use serde_json::json;
 
@@ -34,14 +36,13 @@ use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::derivation::store::{application_files, native_files};
 use crate::wiring::form;
-use crate::wiring::namespace_selection::NamespaceSelection;
-use crate::wiring::selection::Selection;
+use crate::wiring::refusal::{self, accept_parser};
+use crate::wiring::selection::{Selection, allow_namespaces, describe_namespaces};
 
 mod chart;
 mod checksum;
 mod expressions;
 mod folder;
-mod into;
 mod portable;
 mod readable;
 
@@ -50,17 +51,17 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
 
 /// Export policies as Kubernetes objects to apply
 ///
-/// By default these are a NetworkPolicy or, for Istio, an AuthorizationPolicy for each policy in
-/// protect mode. They have the form in which the API server stores them, so that kubectl diff shows
-/// no differences after you apply them. What they would block is printed on standard error.
+/// By default these are short NetworkPolicies, or Istio's own policies: one for each workload
+/// in protect mode and the shared ones, with the reason for each rule. --form helm writes them as a
+/// template for the application's chart. Both are compared with the policies first, and nothing is
+/// written if a verdict differs. --form native writes each policy as the API server stores it.
 ///
-/// For Git, use --form compact: one policy for each workload and a shared one, with the reason for each
-/// rule. --form helm writes them as a template for the application's chart. Both are compared with the
-/// policies first, and nothing is written if a verdict differs.
+/// The preflight of promote --protect runs first. Nothing is exported while the objects would block a
+/// connection that nobody has decided, or while a check fails.
 ///
 /// For a policy in monitor mode nothing is exported, because the cluster could enforce it: many
 /// versions of Istio ignore the annotation istio.io/dry-run. Only if --cluster-state shows that every
-/// istiod and ztunnel supports it, an AuthorizationPolicy with that annotation is exported.
+/// istiod and ztunnel supports it, --form native exports an AuthorizationPolicy with that annotation.
 ///
 /// Extended rules are exported for the cluster's enforcer: as an object of Cilium, GKE or EKS, or as an
 /// annotation for netenf's node agents. Apply the objects in the printed order, and delete them in reverse.
@@ -74,13 +75,10 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
   kubectl netenf export --dir policies
 
   # Write short policies with comments for a review, and a kustomization.yaml
-  kubectl netenf export -n shop --dir policies --form compact --output-dir deploy
+  kubectl netenf export -n shop --dir policies --output-dir deploy
 
   # Write them as a template into the application's chart
   kubectl netenf export -n shop --dir policies --form helm --release shop --output-dir chart
-
-  # Add a workload's rules to a policy that you keep by hand
-  kubectl netenf export deployment/web -n shop --dir policies --into web.yaml
 
   # Print the policy that lets Hubble report domain names
   kubectl netenf export --dns-proxy -n shop
@@ -88,17 +86,19 @@ const DNS_PROXY: &str = "netenf-dns-proxy";
   # Print WorkloadNetworkPolicies, which the agent enforces
   kubectl netenf export --form wnp --dir policies")]
 #[command(mut_args = |flag| form::with_lone_release(StateArgs::with_short_flag(flag)))]
+#[command(mut_arg("names", describe_namespaces), mut_arg("selector", allow_namespaces))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
-    #[command(flatten)]
-    namespaces: NamespaceSelection,
     /// Kind of objects to export
-    #[arg(long, value_enum, default_value_t = Form::Native, value_name = "FORM")]
+    #[arg(long, value_enum, default_value_t = Form::Compact, value_name = "FORM")]
     form: Form,
     /// Also export monitoring policies and proposals, as if they protected
     #[arg(long)]
     assume_protect: bool,
+    /// Preflight checks to accept if they fail, as for promote
+    #[arg(long, value_name = "CHECK", value_delimiter = ',', value_parser = accept_parser(), hide_possible_values = true)]
+    accept: Vec<CheckName>,
     #[command(flatten)]
     portable: portable::PortableArgs,
     #[command(flatten)]
@@ -108,24 +108,21 @@ pub(crate) struct Args {
     #[arg(long, value_name = "DIR")]
     output_dir: Option<PathBuf>,
 
-    /// Add the rules to the NetworkPolicy or Cilium policy for the same pods in this file, and keep the
-    /// rest of it
-    #[arg(long, value_name = "FILE", conflicts_with_all = ["form", "output_dir"])]
-    into: Option<PathBuf>,
-
     /// Print only the Cilium policy that makes Hubble report domain names; it isolates nothing. It is
     /// for the namespace of -n, or else for all
-    #[arg(long, conflicts_with_all = ["names", "form", "assume_protect", "output_dir", "into"])]
+    #[arg(long, conflicts_with_all = ["names", "form", "assume_protect", "output_dir"])]
     dns_proxy: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Form {
-    #[value(help = "NetworkPolicy and AuthorizationPolicy, which the cluster enforces")]
+    #[value(
+        help = "One NetworkPolicy or AuthorizationPolicy for each policy, as the API server stores it"
+    )]
     Native,
     #[value(help = "WorkloadNetworkPolicy, which the agent enforces")]
     Wnp,
-    #[value(help = "The native objects, short and with comments, for a review")]
+    #[value(help = "Short NetworkPolicies or AuthorizationPolicies, with a comment for each rule")]
     Compact,
     #[value(help = "The compact form as a template for the application's chart")]
     Helm,
@@ -147,28 +144,32 @@ struct File {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    if let (Some(_), Some(name)) = (global.folder(), &global.kube.as_user) {
-        return Err(CommandError::usage(format!(
-            "{name:?} is not a form, and a folder has no users"
-        ))
-        .with_hint("write --form native or --form wnp"));
-    }
     if args.form != Form::Helm {
         form::check_release(&args.state.rendered)?;
     }
     if args.dns_proxy {
         return print_dns_proxy(global, &args.state);
     }
-    let global = &args.namespaces.with_store(global)?;
+    let global = &args.with_store(global)?;
     let session = Session::open(&global.workspace())?;
     session.require_readable()?;
-    let mut selected = args.selection.find(&session, global)?;
+    let traffic = args.read_traffic(&session, global)?;
+    let mut selected = args.selection.find_with_namespaces(&session, global, &traffic.index)?;
     add_exceptions(&session, &mut selected);
-    let index = args.select_and_check(&session, global, &mut selected)?;
-    let (mut files, mut added) = (Vec::new(), Vec::new());
+
+    // The policies are never written for remembered objects, so that each checkout exports the same.
+    let without_objects;
+    let index = if args.has_objects(global) {
+        &traffic.index
+    } else {
+        let index = session.workspace().read_index(&args.state, global.selected_namespace())?;
+        without_objects = session.state()?.with_enforcement(index);
+        &without_objects
+    };
+    let mut files = Vec::new();
     let mut sources = Vec::new();
     let mut skipped = 0;
-    let mut target = portable::Target::new(&args.portable, &index, args.has_objects(global));
+    let mut target = portable::Target::new(&args.portable, index, args.has_objects(global));
     let selectors = args.selector_form();
     // A default-deny or a boundary that is applied first blocks what the other policies will allow.
     selected.sort_by_key(|Stored { object, .. }| {
@@ -178,24 +179,22 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     for stored in &selected {
         if let Some(suspension) = stored.object.suspension() {
             report(&escaped(&format!(
-                "warning: the {} was suspended {suspension}; a manifest does not carry that",
+                "note: the {} was suspended {suspension}; a manifest does not carry that",
                 stored.object.key()
             )));
         }
-        let count = files.len() + added.len() + sources.len();
+        let count = files.len() + sources.len();
         for mut policy in args.parts(&session, &stored.object) {
             if matches!(args.form, Form::Compact | Form::Helm) {
-                sources.extend(readable::sources(policy, &stored.object, &mut target, &index)?);
-            } else if args.into.is_none() {
+                sources.extend(readable::sources(policy, &stored.object, &mut target, index)?);
+            } else {
                 let is_written = args.form == Form::Wnp
                     || policy.mode_in_force() == Mode::Protect
                     || index.dry_run_support() == DryRunSupport::Honoured;
                 if is_written && let Resource::Policy(adapted) = target.adapt(policy.clone())? {
                     policy = Arc::unwrap_or_clone(adapted);
                 }
-                files.extend(args.files(policy, &index, selectors)?);
-            } else if native_policy::native_policy(&policy, DryRunSupport::Unknown)?.is_some() {
-                added.push(Resource::from(policy));
+                files.extend(args.files(policy, index, selectors)?);
             }
         }
         // The proposals behind a boundary are not meant to be exported.
@@ -204,17 +203,19 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             goals().includes(&stored.object)
                 || !selected.iter().any(|own| goals().includes(&own.object))
         };
-        if files.len() + added.len() + sources.len() == count && is_meant() {
+        if files.len() + sources.len() == count && is_meant() {
             skipped += 1;
         }
     }
-    if args.form != Form::Wnp && args.into.is_none() {
+    target.finish()?;
+    args.run_preflight(&session, global, &selected, &traffic)?;
+    if args.form != Form::Wnp {
         let policies = selected
             .iter()
             .filter_map(|stored| policy_to_export(&stored.object, args.assume_protect));
         report_applications(
             global,
-            &index,
+            index,
             args.form,
             policies.filter(|policy| policy.spec.mode == Mode::Protect),
         )?;
@@ -226,19 +227,16 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         ));
     }
     let scope = args.removal_scope(global, &selected, &target.mapping);
-    let export = readable::Export { args, global, index: &index, sources };
-    match (&args.into, &args.output_dir) {
+    let export = readable::Export { args, global, index, known: &traffic.index, sources };
+    match &args.output_dir {
         _ if args.form == Form::Compact => export.write_compact(&scope)?,
         _ if args.form == Form::Helm => export.write_template()?,
-        (Some(path), _) => into::update(path, &added)?,
-        (None, Some(path)) => folder::update(path, &files, &scope)?,
-        (None, None) => {
+        Some(path) => folder::update(path, &files, &scope)?,
+        None => {
             print(&files.iter().map(|file| file.text.as_str()).collect::<Vec<_>>().join("---\n"))?;
         }
     }
-    if let Some(folder) =
-        global.folder().filter(|_| !args.selection.is_given() && !args.namespaces.is_given())
-    {
+    if let Some(folder) = global.folder().filter(|_| !args.selection.is_given()) {
         let derived = native_files(folder, global.selected_namespace())?;
         if !derived.is_empty() {
             report(&escaped(&format!(
@@ -247,43 +245,70 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             )));
         }
     }
-    Ok(target.finish())
+    Ok(Exit::Done)
 }
 
 // === impl Args ===
 
 impl Args {
-    /// Narrows `selected` to the wanted namespaces, and reports the preflight. Returns the objects for
-    /// which the policies are written: never remembered ones, so that each checkout exports the same.
-    fn select_and_check(
+    /// The global flags with a store. One `namespace/NAME` leaves the selected namespace as it is.
+    fn with_store(&self, global: &GlobalArgs) -> Result<GlobalArgs, CommandError> {
+        if self.selection.has_word_namespaces() {
+            return self.selection.with_store(global);
+        }
+        global.with_store()
+    }
+
+    fn read_traffic(
         &self,
         session: &Session,
         global: &GlobalArgs,
-        selected: &mut Vec<&Stored>,
-    ) -> Result<Index, CommandError> {
+    ) -> Result<RecordedTraffic, CommandError> {
         // Files are those of the target, so a chart is rendered for the new namespace.
         let renamed = self.portable.new_namespace(global.selected_namespace());
         let renamed = renamed.filter(|_| self.state.has_files());
-        let namespace = renamed.or(global.selected_namespace());
+        session.expected_traffic_in(&self.state, renamed.or(global.selected_namespace()))
+    }
 
-        // A folder whose counters cannot be read can still be exported.
-        let state = session.state();
-        let read = || session.expected_traffic_in(&self.state, namespace);
-        if self.has_objects(global) && state.is_ok() {
-            let traffic = read()?;
-            self.namespaces.retain(selected, &traffic.index)?;
-            session.report_preflight(&self.protecting(selected), Ok(&traffic));
-            return Ok(traffic.index);
-        }
-        let index = session.workspace().read_index(&self.state, namespace)?;
-        self.namespaces.retain(selected, &index)?;
-        let protecting = self.protecting(selected);
-        match &state {
-            _ if protecting.is_empty() => {}
-            Ok(_) => session.report_preflight(&protecting, read().as_ref()),
-            Err(error) => session.report_preflight(&protecting, Err(error)),
-        }
-        Ok(state.unwrap_or_default().with_enforcement(index))
+    /// Fails if the `selected` objects would block an undecided connection, or if a check fails.
+    fn run_preflight(
+        &self,
+        session: &Session,
+        global: &GlobalArgs,
+        selected: &[&Stored],
+        traffic: &RecordedTraffic,
+    ) -> Result<(), CommandError> {
+        let mut blocking: Vec<_> = selected.iter().map(|stored| &stored.object).collect();
+        let namespaces: BTreeSet<_> =
+            blocking.iter().map(|object| object.key().namespace).collect();
+        blocking.retain(|object| {
+            let mode = if self.form == Form::Wnp { object.mode() } else { object.mode_in_force() };
+            let is_planned = || session.protection(&object.key().namespace).is_planned(object);
+            mode == Some(Mode::Protect) || (self.assume_protect && is_planned())
+        });
+
+        // With --assume-protect, the user asks to skip monitor mode.
+        let accept = [&self.accept[..], &[CheckName::Monitor]].concat();
+        let request = PromoteRequest {
+            requirements: Requirements { accept, ..Requirements::default() },
+            ..PromoteRequest::default()
+        };
+        let namespaces: Vec<_> = namespaces.iter().map(String::as_str).collect();
+
+        // The objects of a target say nothing about the policies before they are adapted to it.
+        let (remembered, of_origin);
+        let (state, traffic) = if self.portable.is_given() && self.state.has_files() {
+            remembered = StateArgs::default();
+            of_origin = session.expected_traffic_in(&remembered, global.selected_namespace())?;
+            (&remembered, &of_origin)
+        } else {
+            (&self.state, traffic)
+        };
+        let outcomes =
+            netenf_workflow::check_before_force(session, &namespaces, &blocking, &request, traffic);
+        let namespace =
+            if let [only] = namespaces[..] { Some(only) } else { global.selected_namespace() };
+        refusal::require_ready(outcomes.values(), namespace, state, "nothing was exported")
     }
 
     fn selector_form(&self) -> SelectorForm {
@@ -297,18 +322,6 @@ impl Args {
         self.state.has_files() || global.cluster.is_some()
     }
 
-    /// The objects that are exported in protect mode.
-    fn protecting<'a>(&self, selected: &[&'a Stored]) -> Vec<&'a Resource> {
-        let objects = selected.iter().map(|stored| &stored.object);
-        objects
-            .filter(|object| {
-                let mode =
-                    if self.form == Form::Wnp { object.mode() } else { object.mode_in_force() };
-                self.assume_protect || mode == Some(Mode::Protect)
-            })
-            .collect()
-    }
-
     /// The policies whose files may be removed if they are no longer exported.
     fn removal_scope(
         &self,
@@ -316,10 +329,7 @@ impl Args {
         selected: &[&Stored],
         mapping: &Mapping,
     ) -> folder::RemovalScope {
-        let scope = if self.selection.is_given()
-            || self.namespaces.is_given()
-            || self.selection.direction.is_some()
-        {
+        let scope = if self.selection.is_given() || self.selection.direction.is_some() {
             let keys = selected.iter().map(|stored| stored.object.key());
             folder::Scope::Objects(
                 keys.map(|key| (mapping.namespace(&key.namespace).to_owned(), key.name)).collect(),
@@ -333,7 +343,7 @@ impl Args {
         let mut names: BTreeSet<_> =
             selected.iter().map(|stored| stored.object.key().namespace).collect();
         let namespaces = names.iter().map(|name| mapping.namespace(name).to_owned()).collect();
-        names.retain(|name| self.selection.has_all_of(name, self.namespaces.is_given()));
+        names.retain(|name| self.selection.has_all_of(name));
         let whole = names.iter().map(|name| mapping.namespace(name).to_owned()).collect();
         folder::RemovalScope { form: self.form, scope, whole, namespaces }
     }
@@ -392,10 +402,10 @@ fn native_objects(
     Ok(objects)
 }
 
-/// Warns of its fields, and fails if it would affect other namespaces.
+/// Names its doubtful fields, and fails if it would affect other namespaces.
 fn check_policy(policy: &WorkloadNetworkPolicy, index: &Index) -> Result<(), CommandError> {
     let object = Resource::from(policy.clone());
-    netenf_workflow::field_warnings(&object).for_each(output::report_message);
+    netenf_workflow::field_notes(&object).for_each(output::report_message);
     if policy.spec.mode == Mode::Protect {
         check_reach(index, &object)?;
     }
@@ -459,7 +469,7 @@ fn add_extended_rules(
             "the objects show neither of them"
         };
         report(&escaped(&format!(
-            "warning: {}: only Cilium and netenf's node agents enforce its extended rules, and the node agents \
+            "note: {}: only Cilium and netenf's node agents enforce its extended rules, and the node agents \
              need addresses for a rule about the API server; {source}",
             object.key()
         )));
@@ -524,7 +534,7 @@ fn print_dns_proxy(global: &GlobalArgs, state: &StateArgs) -> Result<Exit, Comma
     } else if !restricted.is_empty() {
         let names = output::list_some(restricted.into_iter().map(qualified_name), 10);
         report(&escaped(&format!(
-            "warning: the policy lets these look up names that are denied to them now: {names}\nhint: leave them out in spec.endpointSelector"
+            "note: the policy lets these look up names that are denied to them now: {names}\nhint: leave them out in spec.endpointSelector"
         )));
     }
     let servers = index.dns();
@@ -563,7 +573,7 @@ fn check_reach(index: &Index, object: &Resource) -> Result<(), CommandError> {
     };
     let (finding, next_step) = (reach.describe(), reach.next_step());
     if reach.workloads.is_empty() {
-        report(&escaped(&format!("warning: {}: {finding}; {next_step}", object.key())));
+        report(&escaped(&format!("note: {}: {finding}; {next_step}", object.key())));
         return Ok(());
     }
     let message = format!("nothing was exported: cannot export {}: {finding}", object.key());

@@ -9,8 +9,6 @@ use std::{fs, io};
 use include_dir::{Dir, include_dir};
 use netenf_api::Backend;
 use netenf_client::{Agent, Connection};
-use netenf_objects::object::parse_objects;
-use netenf_objects::{Index, Plugin};
 use netenf_proposals::advice;
 use netenf_proposals::text::{Command, Subcommand};
 use netenf_proto::netenf::v1::Provider;
@@ -22,6 +20,7 @@ use self::certificates::Certificates;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{agrees, can_ask, confirm, escaped, print, report, report_advice};
+use crate::wiring::enforcer;
 use crate::wiring::helm::{CHART_NAME, Helm, Release};
 
 static CHART: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/../charts/network-enforcer");
@@ -36,8 +35,6 @@ const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 
 const OPEN_CONNECTIONS: &str = "this source misses connections that are open already, such as database pools; \
     a pod on each node finds them, with the node's PID and network namespaces, but without root or capabilities";
-
-const DROPS: &str = "the node agents do not see blocked connections; they can with an nftables table that only watches";
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -60,6 +57,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
   # Upgrade to the version of this plugin, and add a replica
   kubectl netenf install --set controller.replicas=2")]
+#[expect(clippy::struct_excessive_bools, reason = "each is a flag")]
 pub(crate) struct Args {
     /// Image of the agent, needed unless the plugin is from a release; the tag defaults to the
     /// plugin's version
@@ -76,6 +74,9 @@ pub(crate) struct Args {
     /// sockets; it needs the Pod Security level privileged
     #[arg(long)]
     sockets: bool,
+    /// Upgrade although the node agents stop enforcing policies, which then block nothing
+    #[arg(long)]
+    open_cluster: bool,
     /// File with values of the chart (repeatable)
     #[arg(long, value_name = "FILE")]
     values: Vec<PathBuf>,
@@ -94,8 +95,9 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let helm = Helm::connect(global)?;
     let existing = helm.find_release(global.selected_namespace())?;
     let is_new = existing.is_none();
-    let (verb, defaults) = match &existing {
-        Some(release) => ("upgraded", args.outdated_values(&helm, release)?),
+    let running = existing.as_ref().map(|release| helm.status(release)).transpose()?;
+    let (verb, defaults) = match existing.as_ref().zip(running.as_ref()) {
+        Some((release, running)) => ("upgraded", args.outdated_values(&helm, release, running)?),
         None => ("installed", args.first_values()?),
     };
     let release = existing.unwrap_or_else(|| Release {
@@ -103,39 +105,35 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         namespace: global.selected_namespace().unwrap_or(DEFAULT_NAMESPACE).to_owned(),
     });
     let folder = unpack(&defaults, DEFAULT_IMAGE).map_err(cannot_unpack)?;
-    if args.enforce {
-        warn_of_other_enforcer(&helm.cluster);
-    }
     let timeout = global.timeout_or(DEFAULT_TIMEOUT);
     let mut arguments = args.for_helm(&release, folder.path());
+    let dry_run = [&arguments[..], &["--dry-run=server".to_owned()]].concat();
+    let planned: Value = helm.query("install the chart", &dry_run)?;
+    match (running.as_ref().is_some_and(enforcer::is_in_release), enforcer::is_in_release(&planned))
+    {
+        (false, true) => enforcer::refuse_second(&helm.cluster, &planned)?,
+        (true, false) if !args.open_cluster => enforcer::refuse_opening(&helm.cluster, &release)?,
+        (_, _) => {}
+    }
     // A script that does not wait may create its Secret afterwards.
     if !timeout.is_zero() || args.yes || can_ask() {
-        let dry_run = [&arguments[..], &["--dry-run=server".to_owned()]].concat();
-        let planned: Value = helm.query("install the chart", &dry_run)?;
         arguments.extend(args.offer_certificates(&helm, &release, &planned)?);
-        let is_asked = can_ask() && !args.yes && args.dry_run.mode.is_none();
-        if is_asked && lacks_drops(&planned) {
-            report(DROPS);
-            arguments.push(format!("--set=nodeAgent.reportDrops={}", agrees("add that table")?));
-        }
-        if is_asked && is_new && lacks_sockets(&planned) {
-            report(OPEN_CONNECTIONS);
-            arguments.push(format!("--set=nodeAgent.sockets={}", agrees("run these pods")?));
-        }
     }
+    let is_asked = can_ask() && !args.yes && args.dry_run.mode.is_none();
+    if is_asked && is_new && lacks_sockets(&planned) {
+        report(OPEN_CONNECTIONS);
+        arguments.push(format!("--set=nodeAgent.sockets={}", agrees("run these pods")?));
+    }
+
     let answer: Value = helm.query("install the chart", &arguments)?;
     print(&escaped(&format!("release/{} {verb}{}\n", release.name, args.dry_run.suffix())))?;
-    report_notes(answer["info"]["notes"].as_str().unwrap_or_default());
-    if lacks_drops(&answer) {
-        let command = Subcommand::Install.with(["--set", "nodeAgent.reportDrops=true"]);
-        report_advice(advice![format!("note: {DROPS}\nhint: run "), command]);
-    }
+    let exit = report_notes(answer["info"]["notes"].as_str().unwrap_or_default(), timeout);
     if args.sockets && provider_of(&answer) == Some("node") {
-        report("note: --sockets is not needed, because the node agents also find open connections");
+        report("--sockets is not needed, because the node agents also find open connections");
     }
     if lacks_sockets(&answer) {
         let command = Subcommand::Install.with(["--sockets"]);
-        report_advice(advice![format!("warning: {OPEN_CONNECTIONS}\nhint: run "), command]);
+        report_advice(advice![format!("{OPEN_CONNECTIONS}\nhint: run "), command]);
     }
     if args.dry_run.mode.is_none() && !timeout.is_zero() {
         await_agent(&helm.cluster, &release, timeout)?;
@@ -148,8 +146,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
             " begins to protect a namespace"
         ]);
     }
-    global.reporter.send(other_backend::warn_of_leftovers(&helm.cluster, backend_of(&answer)));
-    Ok(Exit::Done)
+    global.reporter.send(other_backend::describe_leftovers(&helm.cluster, backend_of(&answer)));
+    Ok(exit)
 }
 
 // === impl Args ===
@@ -166,27 +164,29 @@ impl Args {
         }
         Ok(json!({
             "controller": {"provider": {"name": "auto"}},
-            "nodeAgent": {"reportDrops": true},
             "telemetry": {"collectorStrategy": "none"},
         }))
     }
 
     /// The chart's defaults for what was set for another provider. Fails if the new one cannot
     /// enforce the cluster's policies.
-    fn outdated_values(&self, helm: &Helm, release: &Release) -> Result<Value, CommandError> {
+    fn outdated_values(
+        &self,
+        helm: &Helm,
+        release: &Release,
+        running: &Value,
+    ) -> Result<Value, CommandError> {
         let folder = unpack(&default_connection(), DEFAULT_IMAGE).map_err(cannot_unpack)?;
         let planned = helm.try_query(
             &[self.for_helm(release, folder.path()), vec!["--dry-run=server".to_owned()]].concat(),
         );
         let Some(wanted) = planned.as_ref().and_then(provider_of) else { return Ok(json!({})) };
-        let status = ["status", &release.name, "--namespace", &release.namespace, "--output=json"];
-        let running = helm.query("read the release", &status)?;
         if let Some(backend) = planned.as_ref().map(backend_of)
-            && backend != backend_of(&running)
+            && backend != backend_of(running)
         {
             other_backend::refuse_change(&helm.cluster, backend)?;
         }
-        if provider_of(&running).is_none_or(|provider| provider == wanted) {
+        if provider_of(running).is_none_or(|provider| provider == wanted) {
             return Ok(json!({}));
         }
         report("the provider changes, so the earlier endpoint and certificates are not used");
@@ -268,14 +268,6 @@ fn lacks_sockets(release: &Value) -> bool {
     provider_of(release) != Some("node") && release["config"]["nodeAgent"]["sockets"].is_null()
 }
 
-/// Whether the node agents miss blocked connections, and the user has not decided about that.
-fn lacks_drops(release: &Value) -> bool {
-    let values = &release["config"]["nodeAgent"];
-    provider_of(release) == Some("node")
-        && values["reportDrops"].is_null()
-        && values["enforce"] != true
-}
-
 /// The chart's defaults for the connection to the source of flows.
 fn default_connection() -> Value {
     let text = CHART.get_file("values.yaml").and_then(|file| file.contents_utf8());
@@ -308,21 +300,6 @@ fn cannot_unpack(error: io::Error) -> CommandError {
         .with_hint("set TMPDIR to a writable folder")
 }
 
-fn warn_of_other_enforcer(cluster: &Connection) {
-    let mut objects = Vec::new();
-    // The node agents check this again, so a failure changes nothing.
-    let _ = cluster.list_resource("apps/v1", "daemonsets", None, |list| {
-        objects.extend(parse_objects("", list).0);
-    });
-    if let Some(Plugin { title, .. }) =
-        Index::of(objects).network_plugins().find(|plugin| *plugin != Plugin::NODE_AGENT)
-    {
-        report(&format!(
-            "warning: {title} enforces policies already, so the node agents refuse to; leave out --enforce"
-        ));
-    }
-}
-
 /// Missing parts are empty, so that they replace those of an earlier image.
 fn image_values(image: &str) -> [(&'static str, &str); 3] {
     let (name, digest) = image.split_once('@').unwrap_or((image, ""));
@@ -331,13 +308,23 @@ fn image_values(image: &str) -> [(&'static str, &str); 3] {
     [("repository", repository), ("tag", tag), ("digest", digest)]
 }
 
-/// Reports the first paragraph and the warnings. The rest is for users without the plugin.
-fn report_notes(notes: &str) {
+/// Reports the first paragraph, and what keeps the agent from getting flows. That fails the command,
+/// unless it does not wait: a script may create the rest afterwards. The other paragraphs are for users
+/// without the plugin.
+fn report_notes(notes: &str, timeout: Duration) -> Exit {
     let mut paragraphs = notes.trim().split("\n\n");
     report(&escaped(paragraphs.next().unwrap_or_default()));
-    for warning in paragraphs.filter_map(|text| text.strip_prefix("WARNING: ")) {
-        report(&escaped(&format!("warning: {warning}")));
+
+    let mut exit = Exit::Done;
+    for obstacle in paragraphs.filter_map(|text| text.strip_prefix("WARNING: ")) {
+        if timeout.is_zero() {
+            report(&escaped(&format!("left to do: {obstacle}")));
+        } else {
+            report(&escaped(&format!("error: {obstacle}")));
+            exit = Exit::Negative;
+        }
     }
+    exit
 }
 
 /// Names `--enforce` if node agents observe a cluster in which no enforcer is found.
@@ -346,7 +333,7 @@ fn offer_enforcing(cluster: &Connection) {
     let has_node_agents = status.sources.iter().any(|source| source.provider() == Provider::Node);
     if has_node_agents && status.enforcer.is_empty() {
         report_advice(advice![
-            "warning: nothing was found that enforces policies, so protect mode may block nothing\nhint: ",
+            "nothing was found that enforces policies, so protect mode may block nothing\nhint: ",
             Subcommand::Install.with(["--enforce"]),
             " lets the node agents enforce them"
         ]);

@@ -5,9 +5,11 @@ use std::sync::Arc;
 
 use clap::ValueEnum;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::coverage::RecordedInput;
 use netenf_analysis::denied_traffic::monitored_policy;
 use netenf_analysis::endpoint;
 use netenf_analysis::suggestion::similar_names;
+use netenf_learn::classify::SkipReason;
 use netenf_learn::proposal::{LearningResult, Proposal};
 use netenf_learn::{
     Config, ExternalPeers, Learner, Limits, PeerKind, PeerScope, Scope, Subjects, Timestamp,
@@ -45,6 +47,9 @@ mod hints;
 /// the node agent. For each workload and direction it proposes a policy that allows only the
 /// connections that were seen. Connections that no rule can express are listed as uncovered. With
 /// --dir the proposals are merged into a folder; without it they are printed and nothing is stored.
+///
+/// Exits with 1 if some flows cannot be read; the others are still learned. A folder then fails the
+/// preflight until you learn the corrected recording.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Print proposals from a recording; nothing is stored
@@ -196,7 +201,7 @@ fn learn(
         index.add_seen_resolvers(&session.state()?.edges());
     }
     let configured = |config| args.config(global, config, &index);
-    let (ReadRecording { mut learner, summary, recorded, times }, exit) = match source {
+    let (read, exit) = match source {
         Some(source) => {
             let learner = recording.live_learner(session.as_ref(), &index, configured)?;
             drop(index);
@@ -204,6 +209,8 @@ fn learn(
         }
         None => (recording.learn(session.as_ref(), &index, configured)?, Exit::Done),
     };
+    let has_unreadable = read.has_unreadable();
+    let ReadRecording { mut learner, summary, recorded, times, inputs } = read;
     let index = Arc::clone(learner.cluster());
     let exit = match args.check_workloads(global, &learner) {
         // Live flows cannot be read again, so those of the other workloads are kept.
@@ -223,6 +230,7 @@ fn learn(
                 namespace: global.selected_namespace().map(str::to_owned),
                 limits: args.limits(),
                 returns_proposals: args.output == Some(Format::Yaml),
+                inputs: args.inputs_to_remember(global, inputs),
             };
             let (outcome, learned) =
                 session.learn(proposals, policies, (&recorded, times), &index, &options)?;
@@ -251,19 +259,38 @@ fn learn(
     // Without it, the same flows would be counted twice; with it, other recordings are forgotten.
     let learn_again = if is_first { " --fresh" } else { "" };
     if let Some(earlier) = earlier {
-        warn_overlap(&earlier, &outcome);
+        report_overlap(&earlier, &outcome);
     }
     args.report_hints(&outcome, &learner, &index, learn_again);
     if recording.state.has_files() {
-        recording_report::warn_missing_owners(&index);
-        recording_report::warn_unknown_workloads(&outcome, &index);
+        recording_report::report_missing_owners(&index);
+        recording_report::report_unknown_workloads(&outcome, &index);
     }
     if source.is_some() && session.is_none() {
         report(
             "hint: nothing was stored; --from-cluster --dir DIR keeps the proposals in a folder",
         );
     }
-    Ok(exit)
+    let Some(error) = find_incomplete(has_unreadable, &outcome) else { return Ok(exit) };
+    output::report_error(&error);
+    Ok(if exit == Exit::Done { error.exit() } else { exit })
+}
+
+/// The error if flows were left out, so that their connections may have no rule.
+fn find_incomplete(has_unreadable: bool, outcome: &LearningResult) -> Option<CommandError> {
+    if has_unreadable {
+        let error = CommandError::negative(
+            "some flows could not be read, and only the others were learned",
+        );
+        return Some(error.with_hint("correct the input, and learn it again under the same name"));
+    }
+    if !outcome.funnel.skipped.contains_key(SkipReason::Limit.name()) {
+        return None;
+    }
+    let error = CommandError::negative(
+        "some flows were left out at a limit, and only the others were learned",
+    );
+    Some(error.with_hint("learn fewer flows at a time, with -n, --since or --until"))
 }
 
 // === impl Args ===
@@ -333,6 +360,21 @@ impl Args {
         }
     }
 
+    /// A recording that is learned for some workloads does not end an earlier problem of the others.
+    fn inputs_to_remember(
+        &self,
+        global: &GlobalArgs,
+        mut inputs: Vec<RecordedInput>,
+    ) -> Vec<RecordedInput> {
+        let is_for_all_workloads = self.workloads.is_empty();
+        inputs.retain(|input| is_for_all_workloads || input.problem.is_some());
+        let namespace = global.selected_namespace().filter(|_| is_for_all_workloads);
+        for input in &mut inputs {
+            input.namespace = namespace.map(str::to_owned);
+        }
+        inputs
+    }
+
     fn limits(&self) -> Limits {
         Limits { peers: self.max_peers, ports: self.max_ports, ..Limits::default() }
     }
@@ -354,9 +396,7 @@ impl Args {
         for name in &self.exclude_workload {
             let excluded = parse(name)?;
             if !seen.contains(&excluded) {
-                report(&escaped(&format!(
-                    "warning: no flows found for {excluded}, which is excluded"
-                )));
+                report(&escaped(&format!("no flows found for {excluded}, which is excluded")));
             }
         }
         for name in &self.workloads {
@@ -445,8 +485,8 @@ impl Args {
     }
 }
 
-/// Warns if the flows are from a time that was learned before, as they may be counted twice.
-fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
+/// Says so if the flows are from a time that was learned before, as they may be counted twice.
+fn report_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
     let window = outcome.window.map(|(first, last)| {
         (netenf_objects::time::api_time(first), netenf_objects::time::api_time(last))
     });
@@ -455,7 +495,7 @@ fn warn_overlap((first, last): &(Time, Time), outcome: &LearningResult) {
         let [from, to] =
             [new_first.0.max(first.0), new_last.0.min(last.0)].map(output::format_time);
         report(&format!(
-            "warning: flows from {from} to {to} were learned before; if these are the same, they are counted twice (--fresh starts over)"
+            "flows from {from} to {to} were learned before; if these are the same, they are counted twice (--fresh starts over)"
         ));
     }
 }

@@ -1,58 +1,51 @@
 //! `promote`: turns proposals into policies, and switches policies to protect mode.
 
-use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use clap::builder::{PossibleValuesParser, TypedValueParser};
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::Mode;
-use netenf_proposals::lifecycle::DenyAll;
-use netenf_proposals::manifest;
+use netenf_proposals::advice;
 use netenf_proposals::protection::Scope;
 use netenf_proposals::text::Subcommand;
-use netenf_workflow::{Level, Plan, PromoteRequest};
-use netenf_workspace::Session;
-use netenf_workspace::denial_reports::DenialReports;
-use netenf_workspace::manifest::ManifestFolder;
-use netenf_workspace::{retry, step};
+use netenf_workflow::{Level, PromoteRequest};
+use netenf_workspace::step::{self, Outcomes, Promotion, Targets};
+use netenf_workspace::{Session, retry};
 
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::report_escaped;
-use crate::output::{self, JsonFormat, escaped, pluralize, report};
+use crate::output::{self, JsonFormat, report_escaped};
 use crate::wiring::StateArgs;
-use crate::wiring::execution::Execute as _;
-use crate::wiring::namespace_selection::NamespaceSelection;
+use crate::wiring::refusal::accept_parser;
 use crate::wiring::selection::{DirectionName, Selection, allow_namespaces, describe_namespaces};
+use crate::wiring::steps::Steps;
 
-mod namespace;
-pub(super) mod preflight_summary;
+mod next_step;
 mod preflight_table;
+mod questions;
 mod release_report;
-mod several;
+mod report;
 
-/// Turn proposals into policies that monitor or protect
+/// Give a namespace or a workload policies that monitor, and then protect
 ///
-/// By default a policy only monitors: it reports the connections that it would deny. With --protect
-/// a preflight is printed first, and nothing is changed unless every check passes or is accepted. It
-/// counts what policies in protect mode allow, and not what others only monitor.
+/// namespace/NAME gives a namespace without policies its ingress boundary: its pods may call each other,
+/// and other namespaces are admitted one by one. --direction egress adds the other boundary. With
+/// --scope workload, each workload gets only its own rules, and later workloads can only use DNS.
 ///
-/// namespace/NAME --scope namespace gives a namespace a boundary: its pods may call each other, and other
-/// namespaces are admitted one by one. With --protect it asks about each connection that would be
-/// blocked, and on a cluster it starts a trial of ten minutes, which confirm ends.
+/// New policies only monitor: they report the connections that they would deny. Repeat the command with
+/// --protect to block. It asks about each connection that would be blocked, and changes nothing unless
+/// every check of the preflight passes or is accepted. On a cluster it starts a trial of ten minutes,
+/// which confirm ends.
 ///
-/// With --scope workload, or without any scope, each workload gets only its own rules. Future workloads
-/// can then only use DNS. Repeat it with -f before each release, and it asks about what is new.
+/// With -f, --protect checks the manifests of a release, and never changes a mode.
 ///
-/// Several namespace/NAME, namespaces -l SELECTOR and namespaces -A take the same steps for each
-/// namespace. Each connection is asked once, and a namespace that is not ready holds back no other.
-///
-/// On a cluster, without workloads, it selects everything in the namespace and asks before a change.
+/// Workloads, --all and several namespaces take the same steps. Each connection is asked once, and a
+/// namespace that is not ready holds back no other. On a cluster, the default is the current namespace.
 #[derive(Debug, Clone, clap::Args)]
 #[command(after_help = "Examples:
   # Monitor the boundary of a namespace; it says when to repeat this with --protect
-  kubectl netenf promote namespace/shop --scope namespace --direction ingress --dir policies
+  kubectl netenf promote namespace/shop --dir policies
 
   # Monitor each workload of a namespace
   kubectl netenf promote namespace/shop --scope workload --dir policies
@@ -64,20 +57,16 @@ mod several;
   kubectl netenf promote deployment/web -n shop --dir policies
 
   # Show the preflight without changing anything
-  kubectl netenf promote deployment/web --protect -n shop --dir policies --dry-run
-
-  # Protect a workload, and deny its uncovered connections
-  kubectl netenf promote sts/db -n shop --protect --deny-uncovered all --dir policies")]
+  kubectl netenf promote deployment/web --protect -n shop --dir policies --dry-run")]
+#[command(group = clap::ArgGroup::new("enforcing").args(["protect", "resume"]))]
 #[command(mut_arg("names", describe_namespaces), mut_arg("selector", allow_namespaces))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
-    #[command(flatten)]
-    namespaces: NamespaceSelection,
     /// Promote all proposals of the namespace and, with --protect, all monitoring policies
     #[arg(long, conflicts_with = "names")]
     all: bool,
-    /// How strictly to close namespace/NAME, which remembers it; without --direction, in the directions chosen so far, or else in both
+    /// How strictly to close namespace/NAME, which remembers it; by default a new namespace gets the ingress boundary
     #[arg(long, value_enum, value_name = "SCOPE", conflicts_with_all = ["resume", "future_targets"])]
     scope: Option<ScopeName>,
     /// Report connections that the policy would deny (the default)
@@ -88,7 +77,7 @@ pub(crate) struct Args {
     protect: bool,
     #[command(flatten)]
     state: StateArgs,
-    /// Manifests of the next release of namespace/NAME; otherwise like --cluster-state (repeatable)
+    /// Manifests of the next release, to check with --protect (repeatable)
     #[arg(short, long, value_name = "PLACE")]
     filename: Vec<PathBuf>,
     /// Minimum recorded time for --protect
@@ -97,8 +86,8 @@ pub(crate) struct Args {
     /// Time without new rules that --protect requires
     #[arg(long, value_name = "TIME", default_value = "1h", value_parser = clock::parse_seconds)]
     quiet_period: i64,
-    /// Preflight checks to accept if they fail or warn
-    #[arg(long, value_name = "CHECK", requires = "protect", value_delimiter = ',', value_parser = accept_parser())]
+    /// Preflight checks to accept if they fail
+    #[arg(long, value_name = "CHECK", requires = "enforcing", value_delimiter = ',', value_parser = accept_parser())]
     accept: Vec<CheckName>,
     /// Print every check of every policy, also those that pass
     #[arg(long, requires = "protect")]
@@ -106,26 +95,11 @@ pub(crate) struct Args {
     /// Uncovered connections to keep blocked: their IDs, or all
     #[arg(long = "deny-uncovered", value_name = "ID", value_delimiter = ',')]
     accept_uncovered: Vec<String>,
-    /// Protect even without any rule, which denies everything
-    #[arg(long, requires = "protect")]
-    deny_all: bool,
-    /// Protect proposals that were never in monitor mode, without a question or warning
-    #[arg(long, requires = "protect")]
-    skip_monitor: bool,
-    /// Let the agent return to monitor mode after this time, unless you run confirm
-    #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_seconds)]
+    /// Length of the trial on a cluster, instead of ten minutes; 0 skips it
+    #[arg(long, value_name = "TIME", requires = "protect", value_parser = clock::parse_trial)]
     revert_after: Option<i64>,
-    /// Protect the policies that pass, and list the others by cause
-    #[arg(long, requires = "protect")]
-    skip_failed: bool,
-    /// Also run the preflight of policies that protect already; a dry run of only such policies always does
-    #[arg(long, requires = "protect")]
-    recheck: bool,
-    /// In namespaces whose workloads are all protected, also deny the traffic of future workloads
-    #[arg(long, requires = "protect", conflicts_with = "revert_after")]
-    default_deny: bool,
     /// Leave the future workloads of namespace/NAME open
-    #[arg(long, requires = "protect", conflicts_with = "default_deny")]
+    #[arg(long, requires = "protect")]
     no_default_deny: bool,
     /// For namespace/NAME on Cilium, turn the DNS proxy on for workloads with outside servers
     #[arg(long, conflicts_with_all = ["protect", "resume"])]
@@ -133,7 +107,7 @@ pub(crate) struct Args {
     /// Allow the scrapers and ingress controllers in namespace/NAME to reach all pods; change nothing else
     #[arg(long, conflicts_with_all = ["protect", "resume", "dns_proxy", "output"])]
     future_targets: bool,
-    /// End a suspension by demote --suspend, and change no mode
+    /// End a suspension by demote --suspend after the preflight, and change no mode
     #[arg(long, conflicts_with_all = ["monitor", "protect", "gitops", "accept_uncovered", "output"])]
     resume: bool,
     /// Write the policies as manifests to this folder, and leave it to you to apply them
@@ -147,9 +121,6 @@ pub(crate) struct Args {
     /// Output: json (the preflight)
     #[arg(short, long, value_enum, value_name = "FORMAT")]
     output: Option<JsonFormat>,
-    /// Whether an earlier attempt has written a part of a namespace's first protection.
-    #[arg(skip)]
-    has_begun: Cell<bool>,
 }
 
 /// Values of `--scope`.
@@ -167,86 +138,84 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let cluster = global.with_store().ok().and_then(|store| store.cluster);
         args.state.rendered.repository.render_for(cluster.as_ref(), &args.state.cluster_state);
     }
-    if let Some(namespaces) = args.selection.several_namespaces(global)? {
-        return several::run(global, args, &namespaces);
+    let mut steps =
+        Steps::new(global, Subcommand::Promote, (&args.selection, args.all), args.dry_run)?;
+    steps.is_quiet = args.output.is_some();
+    let is_implied = !args.all && !args.selection.is_given() && steps.global.cluster.is_some();
+    if let Some(namespace) = steps.global.selected_namespace().filter(|_| is_implied) {
+        steps.namespaces = Some(namespace.into());
     }
-    args.namespaces.advise_whole_namespaces(global, Subcommand::Promote);
+    args.check_flags(&steps)?;
+    if is_implied && args.protect && !args.yes && args.dry_run.mode.is_none() {
+        let namespace = steps.whole_namespace().unwrap_or_default();
+        output::confirm(&format!("protect the namespace {namespace}"))?;
+    }
 
-    let args = &args.with_manifests()?;
-    // A script expects one document, and the first one is printed before the write.
-    if args.accepts_any_connection() || args.output.is_some() {
-        return promote(global, args);
+    let mut args = args.with_manifests(steps.whole_namespace())?;
+    if let Some(namespace) = steps.whole_namespace().filter(|_| args.future_targets) {
+        return questions::allow_future_targets(&steps.global, &args, namespace);
     }
-    retry::on_new_traffic(&global.reporter, || promote(global, args))
+
+    let reporter = steps.global.reporter.clone();
+    let is_repeatable = !args.accepts_any_connection();
+    let mut attempt = |only: Option<&BTreeSet<String>>| {
+        let (session, targets, mut outcomes) = questions::plan_and_ask(&steps, &mut args, only)?;
+        steps.write(&session, &targets, &mut outcomes)?;
+        Ok(outcomes)
+    };
+    let outcomes = if is_repeatable {
+        retry::each_on_new_traffic(&reporter, attempt)?
+    } else {
+        attempt(None)?
+    };
+
+    report::print(&steps, &args, &outcomes)?;
+    let proxy_exit = questions::offer_dns_proxies(&steps.global, &args, &outcomes)?;
+    next_step::advise(&steps, &args, &outcomes);
+    let is_cluster = steps.global.cluster.is_some();
+    let exit = steps.finish(outcomes, |namespace, outcome| {
+        next_step::refusal(&args, is_cluster, namespace, outcome)
+    })?;
+    Ok(if exit == Exit::Done { proxy_exit } else { exit })
 }
 
-fn promote(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let selection = &args.selection;
-    let target =
-        if args.resume { selection.namespace()? } else { selection.namespace_with_direction()? };
-    args.check_state(target)?;
-    let named = target.map(|name| global.in_namespace(name));
-    let global = &args.namespaces.with_store(named.as_ref().unwrap_or(global))?;
-    require_agent(global, args.revert_after)?;
-    if let Some(name) = target.filter(|_| !args.resume) {
-        return namespace::run(global, args, name);
+/// Opens the store, and plans the step for all targets, or for those in `only` some namespaces.
+fn plan(
+    steps: &Steps<'_>,
+    args: &Args,
+    only: Option<&BTreeSet<String>>,
+) -> Result<(Session, Targets, Outcomes), CommandError> {
+    let (mut session, targets) = steps.open(only)?;
+    if args.protect {
+        session = session.look_up_services(&args.state, None)?;
     }
-    // A proposal is written anew each time. Protect mode keeps what its manifest has by now.
-    let global = &GlobalArgs {
-        manifests: global.manifests.clone().filter(|_| args.protect),
-        ..global.clone()
-    };
-    let session = Session::open_for_change(&global.workspace(), "promote", args.dry_run.mode)?;
-    let is_all =
-        args.all || args.namespaces.is_given() || (global.cluster.is_some() && !args.resume);
-    let mut found = args.selection.find_for_change(&session, global, is_all)?;
-    let read = || session.expected_traffic(&args.state);
-    let traffic = args.namespaces.is_given().then(read).transpose()?;
-    if let Some(traffic) = &traffic {
-        args.namespaces.retain(&mut found, &traffic.index)?;
-    }
-    if args.resume {
-        let plan = step::resume(&session, &found, || traffic.map_or_else(read, Ok))?;
-        return session.execute_and_await(target, plan);
-    }
-    if found.is_empty() && args.protect && (args.recheck || args.dry_run.mode.is_some()) {
-        return Err(CommandError::nothing_checked("no proposal or policy is selected")
-            .with_hint("check -n and the selector"));
-    }
-    let mut request = args.request();
-    request.rechecks |= args.dry_run.mode.is_some()
-        && !args.default_deny
-        && found.iter().all(|stored| stored.object.mode() == Some(Mode::Protect));
-    let read_traffic = || traffic.map_or_else(read, Ok);
-    let mut plan = netenf_workflow::promote(&session, &found, &request, read_traffic)?;
-    global.reporter.send(std::mem::take(&mut plan.notes));
-    if args.all_checks || args.output.is_some() {
-        preflight_table::print_preflight(&plan, request.mode, args.output)?;
-    } else {
-        output::print(&preflight_summary::text(&plan.checks, "; --all-checks lists them"))?;
-    }
-    let hint = "each FAIL comes with what to do; without --protect the policy only monitors";
-    if args.skip_failed || request.rechecks {
-        plan.follow_ups.extend(plan.failures_by_cause());
-    } else {
-        plan.warnings.extend(plan.preflight_error().map(|error| error.with_hint(hint)));
-    }
-    if args.protect && !plan.operations.is_empty() {
-        plan.warnings.extend(DenialReports::read(&global.workspace()).warnings());
-    }
-    let is_refused = args.protect && plan.has_errors() && plan.operations.is_empty();
-    if let Some(folder) = args.gitops.as_deref().filter(|_| !is_refused) {
-        if let Some(object) = plan.objects().next() {
-            session.require_current_agent(&object.key().namespace)?;
-        }
-        return args.write_manifests(global, folder, &plan);
-    }
+    let mut promotion = Promotion::new(targets, &args.state, args.request_for(&steps.global));
+    promotion.only_checks |= !args.filename.is_empty() || !args.state.rendered.is_empty();
 
-    args.confirm(&session, &mut plan)?;
-    if args.output.is_some() {
-        plan.results.clear();
+    let outcomes = if args.resume {
+        step::resume(&session, &promotion)?
+    } else if args.protect {
+        step::protect(&session, &promotion)?
+    } else {
+        let mut outcomes = step::monitor(&session, &promotion)?;
+        for (namespace, outcome) in &mut outcomes {
+            if outcome.as_ref().is_ok_and(|planned| planned.goes_back) {
+                *outcome = Err(args.refuse_going_back(namespace));
+            }
+        }
+        outcomes
+    };
+
+    let is_unchanged = outcomes.values().all(|outcome| {
+        outcome.as_ref().is_ok_and(|outcome| {
+            outcome.plan.operations.is_empty() && !outcome.is_refused() && !outcome.is_release
+        })
+    });
+    if is_unchanged && outcomes.len() == 1 && !args.dns_proxy && !promotion.only_checks {
+        let state = if args.protect { "are in protect mode" } else { "exist" };
+        session.report([Level::Info.message(format!("the selected policies {state} already"))]);
     }
-    session.await_agent(session.execute(plan)?)
+    Ok((session, promotion.targets, outcomes))
 }
 
 /// Fails for `--revert-after` in a folder.
@@ -254,26 +223,20 @@ pub(super) fn require_agent(
     global: &GlobalArgs,
     revert_after: Option<i64>,
 ) -> Result<(), CommandError> {
-    if revert_after.is_some() && global.cluster.is_none() {
+    if revert_after > Some(0) && global.cluster.is_none() {
         return Err(CommandError::usage("--revert-after needs the agent, and a folder has none")
             .with_hint("run the command on a cluster, without --dir"));
     }
     Ok(())
 }
 
-pub(super) fn accept_parser() -> impl TypedValueParser<Value = CheckName> {
-    PossibleValuesParser::new(CheckName::ACCEPTED_BY_NAME.map(CheckName::label)).try_map(|name| {
-        let mut checks = CheckName::ACCEPTED_BY_NAME.into_iter();
-        checks.find(|check| check.label() == name).ok_or("not a check")
-    })
-}
-
 impl Args {
-    /// The same flags, with the objects of `--filename` in the state.
-    fn with_manifests(&self) -> Result<Self, CommandError> {
+    /// The same flags, with the objects of `--filename` in the state. They are a release if the target
+    /// is one whole `namespace`.
+    fn with_manifests(&self, namespace: Option<&str>) -> Result<Self, CommandError> {
         let mut args = self.clone();
-        let is_release = self.protect || self.scope == Some(ScopeName::Namespace);
-        match self.selection.namespace_with_direction()? {
+        let is_release = self.protect || (!self.resume && self.scope != Some(ScopeName::Workload));
+        match namespace {
             Some(namespace) if is_release && !self.state.rendered.repository.is_given() => {
                 args.state.read_manifests(&self.filename, namespace, report_escaped)?;
                 if self.filename.iter().any(|path| path == Path::new("-")) {
@@ -285,109 +248,97 @@ impl Args {
         Ok(args)
     }
 
-    /// Fails for objects that would not be read, and for flags that need a namespace.
-    fn check_state(&self, namespace: Option<&str>) -> Result<(), CommandError> {
-        let flags = [
+    /// Fails for the flags that do not fit the targets or the store.
+    fn check_flags(&self, steps: &Steps<'_>) -> Result<(), CommandError> {
+        let first_given = |flags: &[(&'static str, bool)]| {
+            flags.iter().find(|(_, is_given)| *is_given).map(|(flag, _)| *flag)
+        };
+        let for_namespaces = first_given(&[
             ("--dns-proxy", self.dns_proxy),
             ("--future-targets", self.future_targets),
             ("--no-default-deny", self.no_default_deny),
             ("--scope", self.scope.is_some()),
-        ];
-        if namespace.is_none()
-            && let Some((flag, _)) = flags.iter().find(|(_, is_given)| *is_given)
-        {
+        ]);
+        let for_one = first_given(&[
+            ("--filename", !self.filename.is_empty()),
+            ("--output-dir", self.gitops.is_some()),
+            ("--future-targets", self.future_targets),
+        ]);
+
+        if let Some(flag) = for_namespaces.filter(|_| steps.namespaces.is_none()) {
             return Err(CommandError::usage(format!("{flag} is for a whole namespace"))
                 .with_hint("name it as namespace/NAME"));
         }
-        let is_given = self.state.has_files() || !self.state.other_flags().is_empty();
-        let is_read =
-            self.protect || self.resume || self.namespaces.is_given() || namespace.is_some();
-        if is_given && !is_read {
-            return Err(CommandError::usage("the cluster's objects are read only for a preflight")
-                .with_hint(
-                    "add --protect, --resume or --namespace-selector, or promote namespace/NAME",
-                ));
+        let is_several = steps.namespaces.is_some() && steps.whole_namespace().is_none();
+        if let Some(flag) = for_one.filter(|_| is_several) {
+            return Err(CommandError::usage(format!("{flag} is for one namespace at a time"))
+                .with_hint("repeat the command for each namespace/NAME"));
         }
-        Ok(())
+        if self.resume {
+            steps.refuse_direction()?;
+        }
+
+        if self.dns_proxy && steps.global.cluster.is_none() {
+            let export = Subcommand::Export.with(["--dns-proxy"]);
+            return Err(CommandError::usage("--dns-proxy needs the agent, and a folder has none")
+                .with_hint(advice![export, " prints a policy for it"]));
+        }
+        require_agent(&steps.global, self.revert_after)
+    }
+
+    /// The error if monitoring a boundary would open a protected namespace.
+    fn refuse_going_back(&self, namespace: &str) -> CommandError {
+        let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+        CommandError::negative(format!(
+            "each workload of {namespace} is protected, and a boundary would open its inside at once"
+        ))
+        .with_hint(advice!["to do that, run ", self.request().with_scope(command)])
     }
 
     /// Whether the flags would also accept a new connection, which nobody has seen.
     fn accepts_any_connection(&self) -> bool {
-        self.accept.contains(&CheckName::Traffic)
-            || self.accept_uncovered.iter().any(|id| id == "all")
+        self.accept_uncovered.iter().any(|id| id == "all")
+    }
+
+    fn can_ask(&self) -> bool {
+        output::can_ask() && self.dry_run.mode.is_none() && self.output.is_none() && !self.yes
     }
 
     fn mode(&self) -> Mode {
         if self.protect { Mode::Protect } else { Mode::Monitor }
     }
 
+    /// The request. On a cluster its hints name no release, which other commands would read in place
+    /// of the cluster.
+    fn request_for(&self, global: &GlobalArgs) -> PromoteRequest {
+        let mut args = self.clone();
+        let manifests = args.state.manifests.as_ref();
+        if global.cluster.is_some() && manifests.is_some_and(|manifests| !manifests.is_snapshot()) {
+            args.state.manifests = None;
+        }
+        args.request()
+    }
+
     fn request(&self) -> PromoteRequest {
+        let files = self.state.cluster_state.iter();
         PromoteRequest {
-            mode: self.mode(),
-            is_by_name: !self.selection.names.is_empty(),
             requirements: Requirements {
                 min_window: self.min_window,
                 quiet_period: self.quiet_period,
                 accept: self.accept.clone(),
             },
             accept_uncovered: self.accept_uncovered.clone(),
-            deny_all: if self.deny_all { DenyAll::Accept } else { DenyAll::Refuse },
-            // Manifests change nothing until they are applied.
-            accepts_skipping_monitor: self.skip_monitor || self.gitops.is_some(),
             revert_after: self.revert_after,
-            cluster_state: self
-                .state
-                .cluster_state
-                .iter()
-                .map(|path| path.display().to_string())
-                .collect(),
+            cluster_state: files.map(|path| path.display().to_string()).collect(),
             object_flags: self.state.other_flags(),
             reviewed: Vec::new(),
-            skips_failed: self.skip_failed,
-            rechecks: self.recheck,
-            adds_default_deny: self.default_deny,
+            skips_default_deny: self.no_default_deny,
             scope: self.scope.map(|scope| match scope {
                 ScopeName::Namespace => Scope::Namespace,
                 ScopeName::Workload => Scope::Workload,
             }),
             direction: self.selection.direction.map(DirectionName::direction),
         }
-    }
-
-    /// Asks before it promotes objects that the user did not select, and before a cluster enforces
-    /// rules that it never monitored. A script only gets a warning for the latter.
-    fn confirm(&self, session: &Session, plan: &mut Plan) -> Result<(), CommandError> {
-        let is_selected = self.all || self.selection.is_given() || self.namespaces.is_given();
-        let must_ask = !is_selected || (plan.skips_monitor_mode && output::can_ask());
-        if !must_ask || self.yes || self.dry_run.mode.is_some() || plan.operations.is_empty() {
-            return Ok(());
-        }
-        plan.warnings
-            .extend(plan.checks.iter().map(|(key, _)| Level::Info.message(key.to_string())));
-        let objects = pluralize(plan.checks.len(), "object");
-        session.confirm(plan, &format!("promote {objects} to {} mode", self.mode()))
-    }
-
-    fn write_manifests(
-        &self,
-        global: &GlobalArgs,
-        folder: &Path,
-        plan: &Plan,
-    ) -> Result<Exit, CommandError> {
-        global.reporter.send(plan.warnings.iter().cloned());
-        let files = ManifestFolder::read(folder)?;
-        let edits = plan.objects().filter_map(|object| {
-            Some((
-                object.key(),
-                Some(manifest::update(files.file(&object.key()), object.as_policy()?)),
-            ))
-        });
-        if self.dry_run.mode.is_none() {
-            report(&escaped(
-                files.write(edits.collect())?.as_deref().unwrap_or("no manifest has changed"),
-            ));
-        }
-        Ok(if plan.has_errors() { Exit::Negative } else { Exit::Done })
     }
 }
 

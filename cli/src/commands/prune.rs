@@ -1,18 +1,22 @@
 //! `prune`: removes rules that are no longer used.
 
-use netenf_analysis::preflight::CheckName;
-use netenf_workflow::{PruneRequest, StoreView as _};
-use netenf_workspace::Session;
+use std::collections::BTreeSet;
 
-use super::promote::{accept_parser, preflight_summary, require_agent};
+use netenf_analysis::preflight::CheckName;
+use netenf_proposals::advice;
+use netenf_proposals::text::Subcommand;
+use netenf_workflow::{NamespacePlan, PruneRequest, StoreView as _};
+use netenf_workspace::{Session, step};
+
+use super::promote::require_agent;
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::clock;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print};
+use crate::output::{self, escaped, print, report_advice};
 use crate::wiring::StateArgs;
 use crate::wiring::execution::Execute as _;
-use crate::wiring::namespace_selection::NamespaceSelection;
-use crate::wiring::selection::Selection;
+use crate::wiring::refusal::{self, accept_parser};
+use crate::wiring::selection::{Selection, allow_namespaces, describe_namespaces};
 
 /// Remove rules that are unused, or whose peer no longer exists
 ///
@@ -22,6 +26,8 @@ use crate::wiring::selection::Selection;
 /// Rules stay if they are declared in a manifest, for DNS or other infrastructure, written by a
 /// person, or for a job that may run less often. The changes are printed as a diff, and nothing is
 /// changed if they make a check of the preflight fail.
+///
+/// On a cluster it starts a trial of ten minutes: the agent restores the rules unless you run confirm.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Show what would be removed in a namespace
@@ -33,19 +39,18 @@ use crate::wiring::selection::Selection;
   # Remove the unused rules of all namespaces
   kubectl netenf prune --all -A --dir policies --cluster-state state.yaml")]
 #[command(mut_args = StateArgs::with_short_flag)]
+#[command(mut_arg("names", describe_namespaces), mut_arg("selector", allow_namespaces))]
 pub(crate) struct Args {
     #[command(flatten)]
     selection: Selection,
-    #[command(flatten)]
-    namespaces: NamespaceSelection,
     /// Prune all proposals and policies of the namespace
     #[arg(long, conflicts_with = "names")]
     all: bool,
     /// Recorded time without a connection after which a rule is unused
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = clock::parse_unused_for)]
+    #[arg(long, value_name = "TIME", default_value = "35d", value_parser = clock::parse_unused_for)]
     unused_for: i64,
-    /// Let the agent restore the rules of protecting policies after this time, unless you run confirm
-    #[arg(long, value_name = "TIME", value_parser = clock::parse_seconds)]
+    /// Length of the trial on a cluster, instead of ten minutes; 0 skips it
+    #[arg(long, value_name = "TIME", value_parser = clock::parse_trial)]
     revert_after: Option<i64>,
     /// Preflight checks to accept if they fail, as for promote
     #[arg(long, value_name = "CHECK", value_delimiter = ',', value_parser = accept_parser())]
@@ -58,31 +63,46 @@ pub(crate) struct Args {
 
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
-    let global = &args.namespaces.with_store(global)?;
+    let global = &args.selection.with_store(global)?;
     require_agent(global, args.revert_after)?;
     let mut session = Session::open_for_change(&global.workspace(), "prune", args.dry_run.mode)?;
     let effect = "the first day after a use does not count as unused";
     session.ask_for_counts(std::time::Duration::from_secs(30), effect);
-    let mut found =
-        args.selection.find_for_change(&session, global, args.all || args.namespaces.is_given())?;
+    args.selection.require_some(args.all)?;
     let traffic = session.expected_traffic(&args.state)?;
-    args.namespaces.retain(&mut found, &traffic.index)?;
+    let found = args.selection.find_with_namespaces(&session, global, &traffic.index)?;
+
     let request = PruneRequest {
         unused_for: args.unused_for,
-        revert_after: args.revert_after,
+        revert_after: step::trial(&session, args.revert_after),
         accept: args.accept.clone(),
     };
     let (mut plan, forgotten) = netenf_workflow::prune(&session, &found, &request, traffic)?;
     global.reporter.send(std::mem::take(&mut plan.notes));
+    let outcome = NamespacePlan::from(plan);
+    let namespace = global.selected_namespace();
+    refusal::require_ready([&outcome], namespace, &args.state, "nothing was pruned")?;
+
+    let plan = outcome.plan;
     for after in plan.objects() {
         let Some(before) = session.find(&after.key()) else { continue };
         print(&escaped(&output::spec_difference(&before.object, after)?))?;
     }
-    print(&preflight_summary::text(&plan.checks, ""))?;
-    plan.follow_ups.extend(plan.failures_by_cause());
+    let changed: BTreeSet<_> = plan.objects().map(|object| object.key().namespace).collect();
     let exit = session.execute(plan)?;
     if !forgotten.is_empty() {
         session.rewrite_state(&forgotten)?;
     }
-    session.await_agent(exit)
+
+    let (exit, end_of_trial) = session.await_agent_quietly(exit)?;
+    if let Some(time) = end_of_trial {
+        let command = Subcommand::Confirm.with(["--all"]);
+        let command = match &Vec::from_iter(changed)[..] {
+            [only] => command.in_namespace(only),
+            _ => command.in_all_namespaces(),
+        };
+        let trial = format!("the trial ends at {time}, and the rules return");
+        report_advice(advice![trial, "; test your application, and then run ", command]);
+    }
+    Ok(exit)
 }

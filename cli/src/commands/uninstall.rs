@@ -10,13 +10,16 @@ use netenf_store::{Scope, Store as _, StoreError};
 use crate::args::{DryRunArgs, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, print, report, report_advice};
+use crate::wiring::enforcer;
 use crate::wiring::helm::{Helm, Release};
 
 /// Remove the agent from the cluster
 ///
 /// It runs helm. Proposals, policies and their definitions stay, and policies in protect mode keep
-/// denying connections. To end that, demote them first. But if the node agents enforce the policies
-/// (install --enforce), nothing is denied any more.
+/// denying connections. To end that, demote them first.
+///
+/// If the node agents enforce the policies (install --enforce), nothing would be denied any more. So
+/// it refuses while they enforce a policy, unless you add --open-cluster.
 #[derive(Debug, clap::Args)]
 #[command(after_help = "Examples:
   # Remove the agent, after a question
@@ -31,6 +34,9 @@ pub(crate) struct Args {
     /// Do not ask for confirmation
     #[arg(short, long)]
     yes: bool,
+    /// Uninstall although the policies that the node agents enforce then block nothing
+    #[arg(long)]
+    open_cluster: bool,
     #[command(flatten)]
     dry_run: DryRunArgs,
 }
@@ -38,11 +44,27 @@ pub(crate) struct Args {
 /// Runs the command.
 pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError> {
     let helm = Helm::connect(global)?;
-    let Some(Release { name, namespace }) = helm.find_release(global.selected_namespace())? else {
+    let Some(release) = helm.find_release(global.selected_namespace())? else {
         report("nothing to uninstall: Helm lists no release of the chart");
         return Ok(Exit::Done);
     };
-    check_policies(&helm.cluster)?;
+    let protecting = count_protecting(&helm.cluster)?;
+    if enforcer::is_in_release(&helm.status(&release)?) {
+        if !args.open_cluster {
+            enforcer::refuse_opening(&helm.cluster, &release)?;
+        }
+        enforcer::require_running(&helm.cluster, &release)?;
+        report("the node agents stop enforcing policies");
+    } else if protecting > 0 {
+        report_advice(advice![
+            format!(
+                "policies that keep denying connections: {protecting}; only the agent can end that, with "
+            ),
+            Subcommand::Demote.with(["--all", "--to", "monitor"]).in_all_namespaces()
+        ]);
+    }
+
+    let Release { name, namespace } = release;
     if args.dry_run.mode.is_none() {
         if !args.yes {
             output::confirm(&escaped(&format!(
@@ -53,12 +75,12 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         helm.run("uninstall the release", &["uninstall", &name, "--namespace", &namespace])?;
     }
     print(&escaped(&format!("release/{name} uninstalled{}\n", args.dry_run.suffix())))?;
-    report("note: proposals, policies, their definitions and the agent's namespace stay");
+    report("proposals, policies, their definitions and the agent's namespace stay");
     Ok(Exit::Done)
 }
 
-/// Warns about policies that stay enforced. Fails for one that the agent still has to demote.
-fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
+/// The number of policies in protect mode. Fails for one that the agent still has to demote.
+fn count_protecting(cluster: &Connection) -> Result<usize, CommandError> {
     let mut protecting = match ClusterStore::new(cluster.clone()).list(Scope::All) {
         Err(StoreError::Cluster { code: Some(404), .. }) => Vec::new(),
         listing => listing?.objects,
@@ -72,15 +94,5 @@ fn check_policies(cluster: &Connection) -> Result<(), CommandError> {
                 netenf_workflow::command_for(Subcommand::Confirm, &key)
             ]));
     }
-    if !protecting.is_empty() {
-        report_advice(advice![
-            format!(
-                "warning: policies that keep denying connections: {}; only the agent can end that, so run ",
-                protecting.len()
-            ),
-            Subcommand::Demote.with(["--all", "--to", "monitor"]).in_all_namespaces(),
-            " before you uninstall it"
-        ]);
-    }
-    Ok(())
+    Ok(protecting.len())
 }

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
-use crate::output::{self, escaped, print, report};
+use crate::output::{self, escaped, print};
 
 /// Print the version
 ///
@@ -65,18 +65,18 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let agent = args.agent.then(|| find_agent(global));
     if let Some(Ok(FoundAgent { version, place })) = &agent {
         text += &format!("netenf-agent {} ({place})\n", version.as_deref().unwrap_or("<unknown>"));
+        if let Some(skew) = version.as_deref().and_then(version_skew) {
+            text += &format!("{skew}\n");
+        }
         json.agent = Some(AgentVersion { agent_version: version.as_deref() });
     }
     print(&match args.output {
         Some(output::JsonFormat::Json) => output::json(&json)?,
         None => escaped(&text),
     })?;
-    let agent = agent
+    agent
         .transpose()
         .map_err(|error| CommandError::failed(error.to_string()).with_hint(error.next_step()))?;
-    if let Some(warning) = agent.and_then(|agent| version_skew(&agent.version?)) {
-        report(&escaped(&format!("warning: {warning}")));
-    }
     Ok(Exit::Done)
 }
 

@@ -7,6 +7,7 @@ use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::violation_list::{self, ListedViolation, deciding_rule};
 use netenf_api::{Violation, ViolationReason};
 use netenf_client::{ClientError, Connection};
+use netenf_learn::classify::SkipReason;
 use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::connection::KeptBlocked;
@@ -80,7 +81,7 @@ pub(crate) struct Args {
     /// Also show acknowledged violations, with a STATE column
     #[arg(long)]
     acknowledged: bool,
-    /// Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording
+    /// Exit with 1 if a violation is listed, if no policy is selected, or if none applied to any flow of the recording; exit with 3 if a violation may be missing
     #[arg(long, conflicts_with = "watching")]
     exit_code: bool,
     #[command(flatten)]
@@ -115,6 +116,8 @@ struct Found<'a> {
     without_policy: usize,
     /// The time that the flows cover, as the end of a sentence.
     period: String,
+    /// Whether a violation may be missing, because something was not read or judged.
+    is_incomplete: bool,
 }
 
 /// Runs the command.
@@ -151,7 +154,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     }
     let session = args.open(global, source.is_some())?;
     let (search, found) = args.search(global, &scope, &session)?;
-    let Found { mut entries, mut denials, without_policy, connections, mut period } = found;
+    let Found { mut entries, mut denials, without_policy, connections, mut period, is_incomplete } =
+        found;
     if let Some(source) = &source {
         (denials, period) = args.recent_drops(source)?;
     }
@@ -181,9 +185,10 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         args.exit_code && args.recording.is_given() && connections == 0 && !has_violations;
     let is_unchecked = is_empty_recording || (without_policy > 0 && without_policy == connections);
     if is_unchecked {
-        report(
-            "warning: no policy applied to any flow, so nothing was checked\nhint: for another environment, use the policies of export --form wnp --map-namespace",
-        );
+        let level = if args.exit_code { "error: " } else { "" };
+        report(&format!(
+            "{level}no policy applied to any flow, so nothing was checked\nhint: for another environment, use the policies of export --form wnp --map-namespace",
+        ));
     } else if without_policy > 0 {
         report(&format!(
             "no violations found in this recording, but no policy applied to {without_policy} of its {connections} distinct connections"
@@ -209,7 +214,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let exit = if args.exit_code && (is_unchecked || lacks_policy || !entries.is_empty()) {
         Exit::Negative
     } else {
-        Exit::Done
+        args.judge_empty_list(global, is_incomplete)
     };
     Ok(session.fail_if_unreadable(search.report_missing(exit)))
 }
@@ -245,7 +250,7 @@ impl Args {
             Err(ClientError::NoCluster) => false,
             cluster => cluster?.serves_our_resources().unwrap_or_else(|error| {
                 report(&escaped(&format!(
-                    "warning: netenf's policies in the cluster are left out: {error}"
+                    "netenf's policies in the cluster are left out: {error}"
                 )));
                 false
             }),
@@ -274,6 +279,22 @@ impl Args {
         true
     }
 
+    /// With `--exit-code`, a list without violations passes only if none can be missing.
+    fn judge_empty_list(&self, global: &GlobalArgs, is_incomplete: bool) -> Exit {
+        if !self.exit_code {
+            return Exit::Done;
+        }
+        let cause = if is_incomplete {
+            "some flows were lost, not read or not judged"
+        } else if !self.recording.is_given() && global.workspace().lacks_agent() {
+            "no agent runs that finds them"
+        } else {
+            return Exit::Done;
+        };
+        report(&format!("error: violations may be missing, because {cause}"));
+        Exit::Failed
+    }
+
     /// Counts the violations of a recording, and the denials that the format leaves out.
     fn report_totals(&self, entries: &[ListedViolation<'_>], denials: &[Violation]) {
         if self.recording.is_given() && !entries.is_empty() {
@@ -292,7 +313,7 @@ impl Args {
         let active = entries.iter().filter(|entry| entry.acknowledged.is_none());
         let mut active = active.map(|entry| &*entry.violation);
         if let Some(denials) = describe_unexpected_denials(active.clone()) {
-            report_advice(advice![format!("warning: {denials}\nhint: "), unexpected_denial_hint()]);
+            report_advice(advice![format!("{denials}\nhint: "), unexpected_denial_hint()]);
             if self.recording.is_given() {
                 report_advice(advice![
                     "hint: flows needs the same --input-file, and ack needs ",
@@ -395,13 +416,15 @@ impl Args {
     ) -> Result<Found<'a>, CommandError> {
         if !self.recording.is_given() {
             let mut entries = violation_list::stored_violations(objects);
-            entries.extend(self.cut_violations(session, objects));
+            let (cut, is_incomplete) = self.cut_violations(session, objects);
+            entries.extend(cut);
             let denials = session.denied_by_others()?;
-            return Ok(Found { entries, denials, ..Found::default() });
+            return Ok(Found { entries, denials, is_incomplete, ..Found::default() });
         }
         let index = self.recording.index()?;
-        let ReadRecording { mut learner, summary, .. } =
-            self.recording.learn(Some(session), &index, Ok)?;
+        let read = self.recording.learn(Some(session), &index, Ok)?;
+        let has_unreadable = read.has_unreadable();
+        let ReadRecording { mut learner, summary, .. } = read;
         learner.close_connections();
         let mut outcome = learner.result();
         let policies = monitored_policies(session.objects());
@@ -421,16 +444,22 @@ impl Args {
         {
             recording_report::report_funnel(&outcome.funnel, &summary);
         } else {
-            drops::warn_of_unknown_verdicts(&outcome);
+            drops::report_unknown_verdicts(&outcome);
         }
-        recording_report::warn_missing_owners(&index);
-        recording_report::warn_unknown_workloads(&outcome, &index);
+        recording_report::report_missing_owners(&index);
+        recording_report::report_unknown_workloads(&outcome, &index);
         let (denials, differences) = violation_list::denials_by_others(&policies, &outcome, &index);
         crate::output::report_diagnostics(differences.iter());
         let is_clean = entries.is_empty() && !policies.is_empty();
         let without_policy =
             if is_clean { violation_list::count_without_policy(&policies, &outcome) } else { 0 };
+        let is_skipped = |reason: SkipReason| outcome.funnel.skipped.contains_key(reason.name());
+        let is_incomplete = has_unreadable
+            || outcome.funnel.lost > 0
+            || is_skipped(SkipReason::UnknownVerdict)
+            || is_skipped(SkipReason::Limit);
         Ok(Found {
+            is_incomplete,
             entries,
             denials,
             without_policy,

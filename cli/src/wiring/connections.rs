@@ -13,7 +13,7 @@ use super::StateArgs;
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
 use crate::output::report_escaped;
-use crate::output::{self, escaped_line, print};
+use crate::output::{self, escaped_line};
 
 mod prompt;
 
@@ -103,10 +103,10 @@ impl ObjectFiles {
 }
 
 impl Undecided<'_> {
-    /// Prints each connection with the command that allows it.
-    pub(crate) fn print(&self) -> Result<(), CommandError> {
+    /// Each connection with the command that allows it.
+    pub(crate) fn text(&self) -> String {
         if self.connections.is_empty() {
-            return Ok(());
+            return String::new();
         }
         let is_past = self.connections.iter().all(Connection::was_blocked);
         let verb = if is_past { "were" } else { "would be" };
@@ -154,7 +154,7 @@ impl Undecided<'_> {
         if self.state.manifests.as_ref().is_some_and(|manifests| manifests.file_flags().is_none()) {
             lines.push("  pipe the same manifests into these commands".to_owned());
         }
-        print(&lines.iter().map(|line| escaped_line(line) + "\n").collect::<String>())
+        lines.iter().map(|line| escaped_line(line) + "\n").collect()
     }
 
     pub(crate) fn to_json(&self) -> Vec<ConnectionJson<'_>> {

@@ -6,8 +6,7 @@ use clap::ValueEnum;
 use netenf_api::Backend;
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Document, Documents, FindingKind, Hints, NoEnforcer, Options, Plugin,
-    Policy, Symbol,
+    Binding, Derivation, Document, Documents, Hints, NoEnforcer, Options, Plugin, Policy, Symbol,
 };
 use netenf_loader::{SourceArgs, plugin_parser};
 use netenf_objects::Object;
@@ -17,11 +16,12 @@ use netenf_proposals::advice;
 use netenf_proposals::suggestion::Subcommand;
 use serde_json::Value;
 
-use super::policies::{LoadedPolicies, ReferencedObjects, report_note};
+use super::policies::{LoadedPolicies, ReferencedObjects};
 use crate::error::CommandError;
 use crate::output::report_escaped;
 use crate::typed_command;
 
+pub(crate) mod gaps;
 pub(crate) mod store;
 pub(crate) mod summary;
 
@@ -35,16 +35,22 @@ pub(crate) struct DeriveArgs {
     /// The network plugin that enforces the policies; by default it is found among the objects
     #[arg(long, value_name = "NAME", ignore_case = true)]
     #[arg(value_parser = plugin_parser())]
-    enforcer: Option<Plugin>,
-    /// What the policies protect; begin with application
-    #[arg(long, value_enum, default_value_t = Scope::Workload, value_name = "SCOPE")]
+    pub(crate) enforcer: Option<Plugin>,
+    /// What the policies protect
+    #[arg(long, value_enum, default_value_t = Scope::Application, value_name = "SCOPE")]
     scope: Scope,
-    /// With --scope application, who may reach the internet: [KIND/]NAME, all or none
+    /// What is closed; by default ingress, and with --scope workload both directions
+    #[arg(long, value_enum, value_name = "DIRECTION", ignore_case = true)]
+    direction: Option<Closed>,
+    /// With --direction egress, who may reach the internet: [KIND/]NAME, all or none
     #[arg(long, value_delimiter = ',', value_name = "WORKLOADS")]
     internet: Vec<String>,
-    /// Directions that are denied for all pods of the managed namespaces
-    #[arg(long, value_enum, default_value_t = DefaultDeny::Both, value_name = "DIRECTIONS")]
-    default_deny: DefaultDeny,
+    /// With --scope workload, the directions that are denied for all pods; by default both
+    #[arg(long, value_enum, value_name = "DIRECTIONS", conflicts_with = "direction")]
+    default_deny: Option<DefaultDeny>,
+    /// Go on although these checks find gaps
+    #[arg(long, value_enum, value_delimiter = ',', value_name = "CHECKS")]
+    accept: Vec<gaps::Check>,
     /// Who may connect to a port of a Service for which no client is declared
     #[arg(long, value_enum, default_value_t = UnknownClients::Closed, value_name = "WHO")]
     unknown_clients: UnknownClients,
@@ -85,10 +91,18 @@ pub(crate) struct DeriveArgs {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Scope {
-    /// Each workload, with only its declared connections
-    Workload,
     /// The boundary of each release, kustomization or namespace; the inside stays open
     Application,
+    /// Each workload, with only its declared connections
+    Workload,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Closed {
+    /// Only ingress
+    Ingress,
+    /// Egress too
+    Egress,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -149,22 +163,12 @@ impl DeriveArgs {
             Some(namespace) => vec![namespace.to_owned()],
             None => cluster.namespaces()?,
         };
-        inputs.add_running(cluster, &namespaces, secrets)?;
-        if secrets == Secrets::Skip {
-            report_note(
-                "Secrets are not read, so addresses in them get no rule; add --read-secrets",
-            );
-        }
-        Ok(())
+        Ok(inputs.add_running(cluster, &namespaces, secrets)?)
     }
 
-    /// Derives the connections. Without `--enforcer`, `enforcer` replaces the search for one.
-    pub(crate) fn derive<'a>(
-        &self,
-        inputs: &'a Inputs,
-        enforcer: Option<Plugin>,
-    ) -> Result<Derivation<'a>, NoEnforcer> {
-        inputs.derive(Options { enforcer: self.enforcer.or(enforcer), ..self.options() })
+    /// Derives the connections.
+    pub(crate) fn derive<'a>(&self, inputs: &'a Inputs) -> Result<Derivation<'a>, NoEnforcer> {
+        inputs.derive(self.options())
     }
 
     /// The flags for kustomizations and a chart.
@@ -180,24 +184,36 @@ impl DeriveArgs {
         self.scope == Scope::Application
     }
 
-    /// Fails if `--internet` would have no effect.
-    pub(crate) fn check_internet(&self, derivation: &Derivation<'_>) -> Result<(), CommandError> {
-        if !self.internet.is_empty() && !self.is_for_applications() {
-            return Err(CommandError::usage("--internet needs --scope application")
-                .with_hint("add it, or declare world in an intent"));
-        }
-        derivation.unknown_internet_user().map_or(Ok(()), |name| {
-            Err(CommandError::usage(format!(
-                "--internet names {name}, and no workload with policies has that name"
-            ))
-            .with_hint("write it like web or deployment/web"))
-        })
+    /// Fails if a flag does not fit the scope.
+    pub(crate) fn check_scope(&self) -> Result<(), CommandError> {
+        let (message, hint) = if self.is_for_applications() && self.default_deny.is_some() {
+            ("--default-deny needs --scope workload", "add it, or use --direction for the boundary")
+        } else if self.internet.is_empty() {
+            return Ok(());
+        } else if !self.is_for_applications() {
+            ("--internet is for a boundary", "leave out --scope, or declare world in an intent")
+        } else if self.direction != Some(Closed::Egress) {
+            (
+                "--internet needs --direction egress",
+                "add it, or leave out --internet: egress stays open",
+            )
+        } else {
+            return Ok(());
+        };
+        Err(CommandError::usage(message).with_hint(hint))
     }
 
-    /// What the flags say about the cluster.
-    pub(crate) fn state_args(&self) -> super::StateArgs {
-        let cluster_domain = Some(self.cluster_domain.clone());
-        super::StateArgs { enforcer: self.enforcer, cluster_domain, ..super::StateArgs::default() }
+    const fn default_deny(&self) -> netenf_derive::DefaultDeny {
+        match (self.default_deny, self.direction, self.scope) {
+            (Some(DefaultDeny::Both), ..)
+            | (None, Some(Closed::Egress), _)
+            | (None, None, Scope::Workload) => netenf_derive::DefaultDeny::Both,
+            (Some(DefaultDeny::Ingress), ..)
+            | (None, Some(Closed::Ingress), _)
+            | (None, None, Scope::Application) => netenf_derive::DefaultDeny::Ingress,
+            (Some(DefaultDeny::Egress), ..) => netenf_derive::DefaultDeny::Egress,
+            (Some(DefaultDeny::None), ..) => netenf_derive::DefaultDeny::None,
+        }
     }
 
     fn options(&self) -> Options {
@@ -213,7 +229,7 @@ impl DeriveArgs {
         ];
         Options {
             reads_releases: false,
-            enforcer: None,
+            enforcer: self.enforcer,
             scope: match self.scope {
                 Scope::Workload => netenf_derive::Scope::Workload,
                 Scope::Application => netenf_derive::Scope::Application,
@@ -222,12 +238,7 @@ impl DeriveArgs {
             sources: self.source.rendered.application_names(),
             node_resolvers: Vec::new(),
             existing_calls: Vec::new(),
-            default_deny: match self.default_deny {
-                DefaultDeny::Both => netenf_derive::DefaultDeny::Both,
-                DefaultDeny::Ingress => netenf_derive::DefaultDeny::Ingress,
-                DefaultDeny::Egress => netenf_derive::DefaultDeny::Egress,
-                DefaultDeny::None => netenf_derive::DefaultDeny::None,
-            },
+            default_deny: self.default_deny(),
             unknown_clients: match self.unknown_clients {
                 UnknownClients::Closed => netenf_derive::UnknownClients::Closed,
                 UnknownClients::Namespace => netenf_derive::UnknownClients::Namespace,
@@ -242,7 +253,7 @@ impl DeriveArgs {
 }
 
 /// The objects that policies of network plugins and meshes refer to.
-pub(crate) fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
+fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
     let is_referenced = |document: &&Document| match document.kind() {
         "Namespace" | "Service" | "ServiceAccount" | "EndpointSlice" | "Node" | "Pod"
         | "ReplicaSet" | "Deployment" | "StatefulSet" | "DaemonSet" => true,
@@ -265,7 +276,7 @@ pub(crate) fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
 }
 
 /// The declared connections that `objects`, which were written for `policies`, deny all the same.
-pub(crate) fn still_blocked(
+fn still_blocked(
     derivation: &Derivation<'_>,
     inputs: &Inputs,
     policies: &[Policy<'_>],
@@ -281,7 +292,7 @@ pub(crate) fn still_blocked(
         ..super::StateArgs::default()
     };
     let written = LoadedPolicies::of(parsed.collect(), referenced_objects(inputs), &state);
-    let blocked = netenf_derive::audit::still_blocked(
+    let blocked = netenf_derive::verdicts::still_blocked(
         derivation,
         policies,
         &written.for_expected_pods(),
@@ -314,21 +325,21 @@ pub(crate) fn no_enforcer(error: NoEnforcer) -> CommandError {
 /// The error for derived rules that are meant for such an agent.
 pub(crate) fn other_backend_error() -> CommandError {
     CommandError::negative("nothing was written: the agent enforces Istio's policies, and derived rules are NetworkPolicies")
-        .with_hint("apply them with --form native, or install the agent with --provider node")
-}
-
-/// Whether a document could not be read, so that the result is incomplete.
-pub(crate) fn is_incomplete(derivation: &Derivation<'_>) -> bool {
-    derivation.has_finding(FindingKind::Invalid)
-}
-
-/// Whether the result lacks workloads or other objects, so that the exit code is not 0.
-pub(crate) fn lacks_objects(derivation: &Derivation<'_>) -> bool {
-    is_incomplete(derivation) || derivation.has_finding(FindingKind::Unrendered)
+        .with_hint("apply them without --form, or install the agent with --provider node")
 }
 
 fn parse_namespace(text: &str) -> Result<String, &'static str> {
     netenf_learn::name::is_namespace_name(text)
         .then(|| text.to_owned())
         .ok_or("not the name of a namespace")
+}
+
+/// Fails if `--internet` names no workload.
+pub(crate) fn check_internet(derivation: &Derivation<'_>) -> Result<(), CommandError> {
+    derivation.unknown_internet_user().map_or(Ok(()), |name| {
+        Err(CommandError::usage(format!(
+            "--internet names {name}, and no workload with policies has that name"
+        ))
+        .with_hint("write it like web or deployment/web"))
+    })
 }

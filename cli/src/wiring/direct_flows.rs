@@ -62,8 +62,8 @@ pub(crate) fn recent_until(
     let mut learner = learner.finish().learner;
     learner.close_connections();
     let learned = learner.result();
-    warn_of_losses(learned.funnel.lost);
-    drops::warn_of_unknown_verdicts(&learned);
+    report_losses(learned.funnel.lost);
+    drops::report_unknown_verdicts(&learned);
     let mut period = drops::period(&learned);
     // Each node keeps the same number of flows, so a busy one forgets sooner.
     if let Some((node, start)) =
@@ -74,9 +74,9 @@ pub(crate) fn recent_until(
     Ok(Recent { learned, period, index: Arc::clone(learner.cluster()) })
 }
 
-/// Warns if the source lost flows, for a command that does not print the counts.
-pub(crate) fn warn_of_losses(count: u64) {
+/// Says so if the source lost flows, for a command that does not print the counts.
+pub(crate) fn report_losses(count: u64) {
     if count > 0 {
-        report(&format!("warning: flows lost by the source: {count}"));
+        report(&format!("flows lost by the source: {count}"));
     }
 }

@@ -47,11 +47,11 @@ pub(super) fn time_text(time: Timestamp) -> String {
     format_time(jiff::Timestamp::from_nanosecond(time.0.into()).unwrap_or_default())
 }
 
-/// Warns of flows that may be drops, for a command that does not print the counts. Returns whether it did.
-pub(crate) fn warn_of_unknown_verdicts(learned: &LearningResult) -> bool {
+/// Reports flows that may be drops, for a command that does not print the counts. Returns whether it did.
+pub(crate) fn report_unknown_verdicts(learned: &LearningResult) -> bool {
     let Some(count) = learned.funnel.skipped.get(SkipReason::UnknownVerdict.name()) else {
         return false;
     };
-    report(&format!("warning: flows with an unknown verdict, which may be drops: {count}"));
+    report(&format!("not listed: flows with an unknown verdict, which may be drops: {count}"));
     true
 }

@@ -18,12 +18,6 @@ pub(crate) trait Execute {
     /// Writes a decision about connections, and waits for the agent.
     fn execute_for_connections(&self, plan: Plan) -> Result<Exit, CommandError>;
 
-    /// Writes a plan, and prints a line for each kind of change instead of one for each object.
-    fn execute_for_namespace(&self, namespace: &str, plan: Plan) -> Result<Exit, CommandError>;
-
-    /// Writes a plan, and waits for the agent. That of a whole `namespace` is summed up.
-    fn execute_and_await(&self, namespace: Option<&str>, plan: Plan) -> Result<Exit, CommandError>;
-
     /// Reports the warnings of a plan, and asks the user to confirm `action` unless this is a dry run.
     fn confirm(&self, plan: &mut Plan, action: &str) -> Result<(), CommandError>;
 
@@ -36,27 +30,13 @@ impl Execute for Session {
         let exit = self.write_plan(&mut plan)?;
         let lines = plan.results.iter().map(|result| result_line(self, result) + "\n");
         print(&lines.collect::<String>())?;
+        print_effects(&plan)?;
         self.report(plan.follow_ups);
         Ok(exit)
     }
 
     fn execute_for_connections(&self, plan: Plan) -> Result<Exit, CommandError> {
         Ok(self.await_agent_quietly(self.execute(plan)?)?.0)
-    }
-
-    fn execute_for_namespace(&self, namespace: &str, mut plan: Plan) -> Result<Exit, CommandError> {
-        let exit = self.write_namespace_plan(&mut plan)?;
-        let lines = summary_lines(self, namespace, &plan).into_iter();
-        print(&lines.map(|line| line + "\n").collect::<String>())?;
-        self.report(plan.follow_ups);
-        Ok(exit)
-    }
-
-    fn execute_and_await(&self, namespace: Option<&str>, plan: Plan) -> Result<Exit, CommandError> {
-        let Some(namespace) = namespace else {
-            return self.await_agent(self.execute(plan)?);
-        };
-        Ok(self.await_agent_quietly(self.execute_for_namespace(namespace, plan)?)?.0)
     }
 
     fn confirm(&self, plan: &mut Plan, action: &str) -> Result<(), CommandError> {
@@ -73,6 +53,11 @@ impl Execute for Session {
         plan.warnings.extend(diffs);
         Ok(())
     }
+}
+
+/// Prints what else the policies of `plan` open and close.
+pub(crate) fn print_effects(plan: &Plan) -> Result<(), CommandError> {
+    print(&plan.effects.iter().map(|line| line.text(output::place()) + "\n").collect::<String>())
 }
 
 /// A line for each kind of change that `plan` makes in a namespace.

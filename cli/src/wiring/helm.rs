@@ -77,6 +77,12 @@ impl Helm {
         }
     }
 
+    /// What a release has deployed, as Helm prints it.
+    pub(crate) fn status(&self, release: &Release) -> Result<serde_json::Value, CommandError> {
+        let status = ["status", &release.name, "--namespace", &release.namespace, "--output=json"];
+        self.query("read the release", &status)
+    }
+
     /// Runs a command that prints JSON. `operation` follows "cannot" in an error.
     pub(crate) fn query<T: DeserializeOwned>(
         &self,

@@ -22,7 +22,7 @@ use netenf_learn::Workload;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_loader::{ClusterObjects, Request, require_rendered};
 use netenf_objects::{Diagnostic, Index, Object};
-use netenf_policy::{Labels, Layer, PodEndpoint, Policy, WrittenAs};
+use netenf_policy::{Labels, Layer, PodEndpoint, Policy};
 use netenf_store::{Resource, ResourceKey};
 use netenf_workspace::Session;
 use netenf_workspace::remembered_objects;
@@ -32,7 +32,7 @@ use super::cluster_state::request;
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::report_diagnostics;
-use crate::output::{escaped, pluralize, report};
+use crate::output::{escaped_line, list_some, pluralize, report};
 use crate::wiring::StateArgs;
 
 pub(crate) mod overview;
@@ -88,9 +88,8 @@ struct Sources {
 }
 
 /// Objects that policies may refer to.
-#[derive(Default)]
 pub(crate) struct ReferencedObjects {
-    /// Objects that are read with the policies replace these.
+    /// The objects that exist already, and those of manifests that are no workloads.
     pub(super) base: Vec<Object>,
     /// The workloads of manifests, which replace the deployed ones.
     pub(super) workloads: Vec<Object>,
@@ -117,26 +116,17 @@ impl PolicyInput {
     }
 
     /// Reads policies and objects, and reports problems. Without files, a folder's remembered
-    /// objects count.
+    /// objects count. The verdicts under a policy that cannot be evaluated are unknown.
     pub(crate) fn read(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let folder = global.folder().filter(|_| !self.has_files());
         let state = folder
             .and_then(|folder| remembered_objects::load(folder, &self.state, &global.reporter))
             .unwrap_or_else(|| self.state.clone());
-        let policies = Self { state, ..self.clone() }.load(global)?;
+        let mut policies = Self { state, ..self.clone() }.load(global)?;
+        policies.policies.extend(policies.index.undecided_by_other_apis());
+        policies.policies.extend(policies.index.undecided_by_variables());
         report_diagnostics(policies.diagnostics.iter());
         Ok(policies)
-    }
-
-    /// Like [`Self::read`], with `objects` that the policies may refer to.
-    pub(crate) fn read_beside(
-        &self,
-        global: &GlobalArgs,
-        objects: ReferencedObjects,
-    ) -> Result<LoadedPolicies, CommandError> {
-        let loaded = self.read_sources(global, objects)?.policies(PolicyScope::InForce);
-        report_diagnostics(loaded.diagnostics.iter());
-        Ok(loaded)
     }
 
     /// Reads the policies before and after a change, and reports each problem once: those of the
@@ -156,7 +146,7 @@ impl PolicyInput {
                 (input.load(&GlobalArgs { dir: None, ..global.clone() })?, newer.load(global)?)
             }
             None => {
-                let sources = self.read_sources(global, ReferencedObjects::default())?;
+                let sources = self.read_sources(global)?;
                 (
                     sources.policies(PolicyScope::InForce),
                     sources.policies(PolicyScope::AssumeProtect),
@@ -185,14 +175,10 @@ impl PolicyInput {
     fn load(&self, global: &GlobalArgs) -> Result<LoadedPolicies, CommandError> {
         let scope =
             if self.assume_protect { PolicyScope::AssumeProtect } else { PolicyScope::InForce };
-        Ok(self.read_sources(global, ReferencedObjects::default())?.policies(scope))
+        Ok(self.read_sources(global)?.policies(scope))
     }
 
-    fn read_sources(
-        &self,
-        global: &GlobalArgs,
-        known: ReferencedObjects,
-    ) -> Result<Sources, CommandError> {
+    fn read_sources(&self, global: &GlobalArgs) -> Result<Sources, CommandError> {
         let has_store = global.folder().is_some() || global.cluster.is_some();
         let is_installed =
             global.cluster.as_ref().map_or(Ok(has_store), Connection::serves_our_resources)?;
@@ -202,7 +188,7 @@ impl PolicyInput {
                 "add --dir, -f or --cluster-state, for example with the output of {GetState}"
             )));
         }
-        let objects = self.read_objects(global, known)?;
+        let objects = self.read_objects(global)?;
         let of_policies: Vec<Diagnostic> = objects.policy_diagnostics().collect();
         let ClusterObjects { index, policies, mut diagnostics, is_incomplete, .. } = objects;
         diagnostics.extend(of_policies);
@@ -216,17 +202,11 @@ impl PolicyInput {
         })
     }
 
-    /// Reads the objects of `--cluster-state`, then those of `--filename`, after the `known` ones.
-    fn read_objects(
-        &self,
-        global: &GlobalArgs,
-        known: ReferencedObjects,
-    ) -> Result<ClusterObjects, CommandError> {
+    /// Reads the objects of `--cluster-state`, then those of `--filename`.
+    fn read_objects(&self, global: &GlobalArgs) -> Result<ClusterObjects, CommandError> {
         let namespace = global.selected_namespace();
         let mut objects = ClusterObjects::default();
-        objects.index = Index::of(known.base);
         objects.load(self.request(global))?;
-        roll_out(&mut objects.index, known.workloads);
         objects.notes.iter().for_each(|note| report_note(note));
         let unrendered = objects.unrendered_namespaces();
         stand_ins::add(&mut objects.index, &objects.policies, &unrendered, namespace, &self.ends);
@@ -390,7 +370,7 @@ fn recorded_accounts(edges: &[ObservedEdge]) -> RecordedAccounts {
 
 /// Prints a note on standard error.
 pub(crate) fn report_note(note: &str) {
-    report(&escaped(&format!("note: {note}")));
+    report(&escaped_line(&format!("note: {note}")));
 }
 
 // === impl LoadedPolicies ===
@@ -454,6 +434,35 @@ impl LoadedPolicies {
         Reachability::new(&self.policies).with_node_policies(&self.index)
     }
 
+    /// The same with undecided rules for the policies of other APIs; `None` if all verdicts are known.
+    pub(crate) fn reachability_with_doubts(&self) -> Option<Reachability> {
+        let undecided: Vec<_> = self.index.undecided_by_other_apis().collect();
+        let has_doubts = !undecided.is_empty() || self.index.uncertain_releases().next().is_some();
+        has_doubts.then(|| {
+            Reachability::new(self.policies.iter().chain(&undecided))
+                .with_node_policies(&self.index)
+        })
+    }
+
+    /// Fails if a policy that cannot be evaluated decides in a namespace that `is_judged` accepts.
+    pub(crate) fn require_evaluated(
+        &self,
+        is_judged: impl Fn(&str) -> bool,
+    ) -> Result<(), CommandError> {
+        let all = self.index.undecided_by_other_apis().chain(self.index.undecided_by_variables());
+        let deciding =
+            all.filter(|policy| policy.object.namespace.as_deref().is_none_or(&is_judged));
+        let names: Vec<_> = deciding.map(|policy| policy.object.to_string()).collect();
+        if names.is_empty() {
+            return Ok(());
+        }
+        Err(CommandError::failed(format!(
+            "the result is unknown, since these policies cannot be evaluated: {}",
+            list_some(names, 3)
+        ))
+        .with_hint("replace their variables, or leave their files out on purpose"))
+    }
+
     /// What answers queries and expectations with the result of [`Self::reachability`].
     pub(crate) fn checker<'a>(
         &'a self,
@@ -466,13 +475,6 @@ impl LoadedPolicies {
     /// The policies, for pods that do not run yet.
     pub(crate) fn for_expected_pods(&self) -> ExpectedPods<'_> {
         ExpectedPods::new(&self.index, &self.policies)
-    }
-
-    /// Whether a policy has this pod among its subjects.
-    pub(crate) fn selects(&self, pod: &PodEndpoint) -> bool {
-        let mut written =
-            self.policies.iter().filter(|policy| policy.object.written_as() != WrittenAs::Setting);
-        written.any(|policy| policy.subject.contains(pod.selectable()))
     }
 
     /// The kinds and names of policies that are not evaluated.

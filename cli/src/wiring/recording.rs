@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use clap::ValueEnum;
-use netenf_analysis::coverage::describe_unwatched;
+use netenf_analysis::coverage::{RecordedInput, describe_unwatched};
 use netenf_analysis::denied_traffic::monitored_policies;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::all_denials;
 use netenf_api::Backend;
 use netenf_client::Connection;
-use netenf_flows::{Item, Location, Record, Replay, Summary};
+use netenf_flows::{InputSummary, Item, Location, Record, Replay, Summary};
 use netenf_learn::label::{KeyPattern, LabelRules};
 use netenf_learn::{Compat, Config, Learner, Provider, Timestamp};
 use netenf_loader::ClusterObjects;
@@ -61,6 +61,8 @@ pub(crate) struct ReadRecording {
     /// The time in which its flows were observed.
     pub(crate) recorded: RecordedTime,
     pub(crate) times: FlowTimes,
+    /// Each file, or the live source.
+    pub(crate) inputs: Vec<RecordedInput>,
 }
 
 /// Values of `--backend`.
@@ -70,6 +72,15 @@ enum BackendName {
     Kubernetes,
     /// Istio AuthorizationPolicy
     Istio,
+}
+
+// === impl ReadRecording ===
+
+impl ReadRecording {
+    /// Whether flows may be missing because an input could not be read.
+    pub(crate) fn has_unreadable(&self) -> bool {
+        self.inputs.iter().any(|input| input.problem.is_some())
+    }
 }
 
 // === impl Recording ===
@@ -88,7 +99,7 @@ impl Recording {
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
         if recording.is_given() {
-            let ReadRecording { mut learner, summary, recorded, times } =
+            let ReadRecording { mut learner, summary, recorded, times, .. } =
                 recording.learn(None, &index, Ok)?;
             learner.close_connections();
             let mut learned = learner.result();
@@ -312,6 +323,7 @@ fn feed(
     let mut recorded = RecordedTime::default();
     let mut learner: Option<(Provider, Backend, Learner<Arc<Index>>)> = None;
     let mut cluster = None;
+    let mut with_flows = Vec::new();
     let mut bar = progress::Bar::new();
     let (mut times, mut left_out) = (FlowTimes::default(), 0);
     while let Some(item) = replay.next().map_err(crate::error::replay_error)? {
@@ -335,6 +347,7 @@ fn feed(
             require_one_cluster(&item, &mut cluster)?;
         }
         observe(learner, (&mut recorded, &mut times), &item.record);
+        extend_period(&mut with_flows, &item);
         if bar.is_due() {
             bar.show(replay.progress());
         }
@@ -352,11 +365,39 @@ fn feed(
         None => Learner::new(configure(backend(Provider::Hubble)?)?, Arc::clone(index)),
     };
     learner.release_forwarded_requests(None);
-    for _ in 0..summary.bad {
+    for _ in 0..summary.unreadable() {
         learner.add_error();
     }
     recording_report::report_unreadable(&summary);
-    Ok(ReadRecording { learner, summary, recorded, times })
+    let inputs = describe_inputs(&summary, &with_flows);
+    Ok(ReadRecording { learner, summary, recorded, times, inputs })
+}
+
+/// Adds the time of a flow to the last of the `inputs`, or to a new one.
+fn extend_period(inputs: &mut Vec<RecordedInput>, item: &Item) {
+    let Record::Flow(flow) = &item.record else { return };
+    let Some(time) = flow.time else { return };
+    let name = &*item.location.input;
+    if inputs.last().is_none_or(|input| input.name != name) {
+        inputs.push(RecordedInput { name: name.to_owned(), ..RecordedInput::default() });
+    }
+    if let Some(input) = inputs.last_mut() {
+        input.add_flow(time.0.div_euclid(1_000_000_000));
+    }
+}
+
+/// All inputs with their problems, and with the periods of those `with_flows`.
+fn describe_inputs(summary: &Summary, with_flows: &[RecordedInput]) -> Vec<RecordedInput> {
+    let describe = |input: &InputSummary| RecordedInput {
+        name: input.input.to_string(),
+        namespace: None,
+        period: with_flows
+            .iter()
+            .find(|read| *read.name == *input.input)
+            .and_then(|read| read.period),
+        problem: input.problem(),
+    };
+    summary.inputs.iter().map(describe).collect()
 }
 
 /// Fails for a flow with nothing but addresses if no objects say whose they are. Skipping it would

@@ -48,37 +48,33 @@ pub(crate) fn report_funnel(funnel: &Funnel, summary: &Summary) {
     if skipped > 0 {
         report(&format!("skipped: {}", output::skip_reasons(&funnel.skipped).join(", ")));
     }
-    if summary.ignored > 0 {
-        report(&format!("{} without flows", counted(summary.ignored, "line")));
+    let without_flows = summary.ignored + summary.bad - summary.unreadable();
+    if without_flows > 0 {
+        report(&format!("{} without flows", counted(without_flows, "line")));
     }
 }
 
-/// Reports lines and inputs without readable flows: the first such line, and the number of all.
+/// Reports what could not be read of each input, and those that end too early.
 pub(crate) fn report_unreadable(summary: &Summary) {
-    if let Some((location, reason)) = &summary.first_bad {
-        let count = match summary.bad {
-            1 => String::new(),
-            bad => format!(" (the first of {bad} such lines)"),
-        };
-        report(&escaped(&format!("warning: {location}: {reason}{count}")));
-    }
-    for (location, reason) in &summary.later_truncations {
-        report(&escaped(&format!("warning: {location}: {reason}")));
-    }
-    for input in summary.inputs.iter().filter(|input| input.is_abandoned) {
-        let content =
-            input.content.as_ref().map_or_default(|content| format!(": it begins like {content}"));
-        report(&escaped(&format!("warning: {} has no flows and is ignored{content}", input.input)));
+    for input in &summary.inputs {
+        let name = &input.input;
+        if let Some(problem) = input.problem() {
+            report(&escaped(&format!("not read: {name}: {problem}")));
+        } else if let Some(line) = input.cut_off {
+            report(&escaped(&format!(
+                "{name} ends in the middle of line {line}, which is left out"
+            )));
+        }
     }
 }
 
-/// Warns if `--cluster-state` lacks the owners of some of its pods, or if they own each other.
-pub(crate) fn warn_missing_owners(index: &Index) {
+/// Says so if `--cluster-state` lacks the owners of some of its pods, or if they own each other.
+pub(crate) fn report_missing_owners(index: &Index) {
     let loops = index.owner_loops();
     if !loops.is_empty() {
         let names = list_some(loops.into_iter().map(netenf_analysis::query::qualified_name), 3);
         report(&escaped(&format!(
-            "warning: the ownerReferences of {names} form a loop, so each counts as a workload"
+            "the ownerReferences of {names} form a loop, so each counts as a workload"
         )));
     }
     let missing = index.missing_owners();
@@ -87,14 +83,14 @@ pub(crate) fn warn_missing_owners(index: &Index) {
     }
     let kinds = missing.iter().map(ToString::to_string).collect::<Vec<_>>().join(", ");
     report(&format!(
-        "warning: --cluster-state lacks the owners of some pods, so their workloads are unknown: {kinds}\n\
+        "--cluster-state lacks the owners of some pods, so their workloads are unknown: {kinds}\n\
          hint: get all objects that learning uses:\n      {GetState} > state.yaml"
     ));
 }
 
-/// Warns if `--cluster-state` has less than half of the recorded workloads. It is probably from
+/// Says so if `--cluster-state` has less than half of the recorded workloads. It is probably from
 /// another cluster or time.
-pub(crate) fn warn_unknown_workloads(learned: &LearningResult, index: &Index) {
+pub(crate) fn report_unknown_workloads(learned: &LearningResult, index: &Index) {
     if index.is_empty() {
         return;
     }
@@ -106,7 +102,7 @@ pub(crate) fn warn_unknown_workloads(learned: &LearningResult, index: &Index) {
     }
     let known = if known == 0 { "none".to_owned() } else { format!("only {known}") };
     report(&format!(
-        "warning: --cluster-state has {known} of the {} of this recording; \
+        "--cluster-state has {known} of the {} of this recording; \
          the selectors of missing ones come from flows\n\
          hint: run without --cluster-state, or give the objects of the same cluster and time:\n      \
          {GetState} > state.yaml",

@@ -16,12 +16,12 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output;
 
+mod namespaces;
 mod object_reference;
-mod several;
 
+pub(crate) use namespaces::{allow_namespaces, describe_namespaces};
 use object_reference::ObjectReference;
 pub(crate) use object_reference::parse_namespace;
-pub(crate) use several::{allow_namespaces, describe_namespaces};
 
 /// The flags that select objects. Without names, all objects of the namespace are selected.
 #[derive(Debug, Clone, Default, clap::Args)]
@@ -76,41 +76,16 @@ impl Selection {
             .any(|name| name.matches('/').count() > 1 || parse_namespace(name).is_some())
     }
 
-    /// Whether it selects all objects of a namespace, which may be `chosen` by other flags.
-    pub(crate) fn has_all_of(&self, namespace: &str, chosen: bool) -> bool {
+    /// Whether it selects all objects of a namespace in which it has found some.
+    pub(crate) fn has_all_of(&self, namespace: &str) -> bool {
         let is_named = self.names.iter().any(|name| parse_namespace(name) == Some(namespace));
-        (is_named || (chosen && self.names.is_empty()))
-            && self.selector.is_none()
-            && self.direction.is_none()
+        (is_named || self.has_word_namespaces()) && self.direction.is_none()
     }
 
-    /// The name in `namespace/NAME`, for a verb that changes a namespace as a whole.
-    pub(crate) fn namespace(&self) -> Result<Option<&str>, CommandError> {
-        match self.namespace_with_direction()? {
-            Some(name) if self.direction.is_some() => {
-                let error = CommandError::usage(format!(
-                    "this command does not take --direction with namespace/{name}"
-                ));
-                Err(error.with_hint(format!(
-                    "for one direction of its workloads, write --all -n {name} --direction ..."
-                )))
-            }
-            namespace => Ok(namespace),
-        }
-    }
-
-    /// The same for a verb that also takes `--direction` with it.
-    pub(crate) fn namespace_with_direction(&self) -> Result<Option<&str>, CommandError> {
-        let Some(name) = self.names.iter().find_map(|name| parse_namespace(name)) else {
-            return Ok(None);
-        };
-        if self.names.len() > 1 {
-            return Err(CommandError::usage(format!(
-                "namespace/{name} stands for all its workloads"
-            ))
-            .with_hint("give it alone, without other names"));
-        }
-        Ok(Some(name))
+    /// The name, if it is one `namespace/NAME` in both directions.
+    pub(crate) fn namespace(&self) -> Option<&str> {
+        let [name] = &*self.names else { return None };
+        parse_namespace(name).filter(|_| self.direction.is_none())
     }
 
     /// Whether the flags select an object.
@@ -192,11 +167,18 @@ impl Selection {
         global: &GlobalArgs,
         all: bool,
     ) -> Result<Vec<&'a Stored>, CommandError> {
-        if !self.is_given() && !all {
-            return Err(CommandError::usage("no workloads are given")
-                .with_hint("name workloads such as deployment/web, or add --all"));
-        }
+        self.require_some(all)?;
         self.find(session, global)
+    }
+
+    /// Fails without names, labels and `--all`.
+    pub(crate) fn require_some(&self, all: bool) -> Result<(), CommandError> {
+        if !self.is_given() && !all {
+            return Err(CommandError::usage("no workloads are given").with_hint(
+                "name namespace/NAME or workloads such as deployment/web, or add --all",
+            ));
+        }
+        Ok(())
     }
 
     /// Finds the selected proposals for a change. Fails if there are none.

@@ -117,7 +117,7 @@ fn report_connection(event: &WatchEvent, is_interrupted: &mut bool) {
         }
         WatchEvent::Interrupted { error, retry_in } => {
             *is_interrupted = true;
-            report(&escaped(&format!("warning: {error}; trying again in {}s", retry_in.as_secs())));
+            report(&escaped(&format!("{error}; trying again in {}s", retry_in.as_secs())));
         }
         WatchEvent::Changed(_) | WatchEvent::Deleted(_) | WatchEvent::Idle => {}
     }

@@ -24,13 +24,12 @@ use std::path::{Path, PathBuf};
 use folder::Folder;
 
 /// Protects everything, and accepts every item of the preflight.
-const PROTECT: [&str; 9] = [
+const PROTECT: [&str; 8] = [
     "promote",
     "--all",
-    "--deny-all",
     "--protect",
     "--accept",
-    "window,new-rules,traffic,enforcer,dns",
+    "window,new-rules,traffic,enforcer,dns,monitor,unseen,restart,source",
     "--deny-uncovered",
     "all",
     "--output=json",

@@ -129,7 +129,7 @@ fn undo_reports_a_violation_again() {
     ");
     // A rollback restores the rules and keeps the acknowledgement.
     environment.run_ok(ack);
-    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,new-rules,enforcer,dns --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment-web-egress --protect --accept traffic,window,new-rules,enforcer,dns,monitor,unseen --deny-uncovered all --dir policies");
     environment.run_ok("rollback deployment-web-egress --dir policies");
     assert_eq!(environment.run_ok("violations --dir policies"), "");
 }
@@ -323,7 +323,7 @@ fn an_allowed_connection_is_blocked_at_each_end(#[case] id: &str, #[case] ends: 
     environment.run_ok(learn);
     let run = |line: &str| environment.run(&format!("{line} -n shop --dir policies"));
     let questions = || run("promote namespace/shop --protect --dry-run").stdout;
-    environment.run_ok("promote namespace/shop --dir policies");
+    environment.run_ok("promote namespace/shop --scope workload --dir policies");
     environment.run_ok("allow c7e1eb683 --dir policies");
     let refused_after = |line: &str| {
         assert_eq!(run(line).code, 0, "{line}");

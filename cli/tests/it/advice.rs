@@ -58,10 +58,11 @@ fn the_advice_admits_the_tunnel_addresses_of_nodes(
     follow_diff(&environment, network);
     follow_preflight(&environment);
     environment
-        .run_ok("promote --all -n shop --protect --min-window 0s --quiet-period 0s --dir policies");
+        .run_ok("promote --all -n shop --protect --accept monitor,unseen --min-window 0s --quiet-period 0s --dir policies");
     let admitted = |workload| {
-        let policy = environment
-            .run_ok(&format!("export {workload} -n shop --direction ingress --dir policies"));
+        let policy = environment.run_ok(&format!(
+            "export --form native {workload} -n shop --direction ingress --dir policies"
+        ));
         ["10.244.84.128/32", "10.244.247.0/32"].map(|address| policy.contains(address))
     };
     assert_eq!(admitted("deployment/web"), [true, true], "both nodes forward the node port");
@@ -75,8 +76,7 @@ fn the_review_admits_the_tunnel_address_of_an_allowed_node() {
     environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
     let review = "review --plain -n shop --dir policies --filter dir:ingress";
     let run = environment.run_with_input(review, b"\n\n\nallow 172.30.0.2/32\ndone\nyes\n");
-    let policy =
-        environment.run_ok("export deployment-api-ingress -n shop --assume-protect --dir policies");
+    let policy = environment.run_ok("get deployment-api-ingress -n shop -o yaml --dir policies");
     assert!(
         policy.contains("10.244.247.0/32")
             && run.stderr.contains("also allows external/10.244.247.0 on"),
@@ -96,7 +96,7 @@ fn follow_diff(environment: &Environment, network: &str) {
 /// Adds the rules that the preflight advises, and returns its failures.
 fn follow_preflight(environment: &Environment) -> Vec<String> {
     let run = environment.run(
-        "promote --all -n shop --protect --dry-run -o json --cluster-state state.gz --dir policies",
+        "promote --all -n shop --protect --accept monitor,restart,clients,unknown,unseen --dry-run -o json --cluster-state state.gz --dir policies",
     );
     let output: Value = run.stdout.parse().unwrap_or_default();
     assert!(output["items"][0]["preflight"][0].is_object(), "{run}");

@@ -51,8 +51,6 @@ fn the_commands_agree(#[case] name: &str) {
         ("explain", case.explain()),
         ("map", Some(case.map(""))),
         ("draft", Some(case.draft(""))),
-        // The policy that allows DNS there is not among those that are compared.
-        ("against", (name != "dns-by-other-policy").then(|| case.against())),
         ("audit", case.audit()),
     ];
     let monitored = case.add_monitored_policy();
@@ -83,7 +81,6 @@ fn the_commands_agree(#[case] name: &str) {
 #[case("learn --input-file flows.jsonl --cluster-state", "to --cluster-state -")]
 #[case("export --dns-proxy -n shop -f", "to --cluster-state -")]
 #[case("diff --cluster-state state.yaml --draft", "to --draft -")]
-#[case("derive -f manifests --against", "to --against -")]
 fn a_kustomization_is_not_read_as_loose_files(#[case] command: &str, #[case] hint: &str) {
     let overlay = netenf_testkit::testdata("agreement/overlay");
     let arguments: Vec<&str> = command.split(' ').chain(overlay.to_str()).collect();
@@ -137,12 +134,8 @@ impl Case {
 
     /// The answers of the commands that need no traffic.
     fn answers(&self) -> Vec<(&'static str, &'static str)> {
-        let mut answers = vec![
-            ("check", self.check()),
-            ("map", self.map("")),
-            ("draft", self.draft("")),
-            ("against", self.against()),
-        ];
+        let mut answers =
+            vec![("check", self.check()), ("map", self.map("")), ("draft", self.draft(""))];
         answers.extend(self.explain().map(|answer| ("explain", answer)));
         answers
             .extend(self.add_monitored_policy().map(|name| ("preflight", self.preflight(&name))));
@@ -195,16 +188,6 @@ impl Case {
         answer(listed.any(|connection| connection["verdict"] == "deny"), code != 0)
     }
 
-    fn against(&self) -> &'static str {
-        let domain = self.fields["domain"].as_str().unwrap_or("cluster.local");
-        let output = self.json(&format!(
-            "derive -f objects.yaml --against policy.yaml --cluster-domain {domain}"
-        ));
-        let has =
-            |list: &str| items(&output[list]).any(|edge| edge["source"] == "shop/statefulset/web");
-        answer(has("blocked"), has("unchecked"))
-    }
-
     /// It is asked about DNS, and for false alarms.
     fn audit(&self) -> Option<&'static str> {
         let output = self.json("audit -f policy.yaml");
@@ -236,8 +219,9 @@ impl Case {
     }
 
     fn preflight(&self, name: &str) -> &'static str {
-        let output =
-            self.json(&format!("promote {name} -n shop --protect --dry-run --dir monitored"));
+        let output = self.json(&format!(
+            "promote {name} -n shop --protect --accept monitor --dry-run --dir monitored"
+        ));
         let checks =
             items(&output["items"][0]["preflight"]).filter(|check| check["result"] != "pass");
         let has = |item| checks.clone().any(|check| check["item"] == item);

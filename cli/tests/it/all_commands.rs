@@ -195,14 +195,17 @@ fn counts_invalid_lines_and_fails_on_them_with_strict() {
     ");
     assert_eq!(environment.files("policies"), before);
     insta::assert_snapshot!(environment.run("learn --input-file bad.jsonl -n shop deployment/api -o name"), @"
-    exit 0
+    exit 1
     ----- stdout -----
     workloadnetworkpolicyproposal.networkenforcer.kubewarden.io/deployment-api-ingress
     ----- stderr -----
-    warning: bad.jsonl:2: flow: invalid type: integer `7`, expected an object at column 10 (the first of 2 such lines)
-    4 flows received: 1 learned, 0 uncovered, 1 skipped, 0 violating, 2 errors; 0 lost by the source
+    not read: bad.jsonl: line 2: flow: invalid type: integer `7`, expected an object at column 10
+    3 flows received: 1 learned, 0 uncovered, 1 skipped, 0 violating, 1 error; 0 lost by the source
     skipped: replies (1)
+    1 line without flows
     1 proposal, 0 uncovered connections
+    error: some flows could not be read, and only the others were learned
+    hint: correct the input, and learn it again under the same name
     ");
 }
 
@@ -213,7 +216,7 @@ fn skips_a_line_that_is_too_long() {
     let huge = format!("{{\"flow\":{{\"Summary\":\"{}\"}}}}", "x".repeat(17 << 20));
     environment.write("huge.jsonl", format!("{first}\n{huge}\n{first}\n"));
     insta::assert_snapshot!(environment.run("learn --input-file huge.jsonl -o json"), @r#"
-    exit 0
+    exit 1
     ----- stdout -----
     {
       "received": 3,
@@ -225,13 +228,15 @@ fn skips_a_line_that_is_too_long() {
       "lost": 0
     }
     ----- stderr -----
-    warning: huge.jsonl:2: the record is longer than 16777216 bytes
+    not read: huge.jsonl: line 2: the record is longer than 16777216 bytes
     3 flows received: 2 learned, 0 uncovered, 0 skipped, 0 violating, 1 error; 0 lost by the source
     1 proposal, 0 uncovered connections
     seen, but without a proposal: shop/pods/app=web
     hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
           and learn again with --cluster-state state.yaml
+    error: some flows could not be read, and only the others were learned
+    hint: correct the input, and learn it again under the same name
     "#);
 }
 
@@ -368,9 +373,7 @@ fn an_invalid_file_allows_reading_and_prevents_writing() {
         assert_eq!((run.code, run.stdout.as_str()), (3, ""), "{verb}: {run}");
     }
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir sound");
-    for verb in
-        ["get", "get -o json", "diff", "diff --against-traffic", "diff --base sound", "status"]
-    {
+    for verb in ["get", "get -o json", "diff", "diff --base sound", "status"] {
         let run = environment.run(&format!("{verb} --dir policies"));
         let sound = environment.run(&format!("{verb} --dir sound"));
         assert_eq!(
@@ -493,7 +496,7 @@ fn prints_the_version_with_a_flag() {
 fn reports_an_unknown_namespace() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote statefulset/db -n shop --dir policies");
-    for command in ["diff", "get", "violations", "diff --against-traffic", "promote --all"] {
+    for command in ["diff", "get", "violations", "promote --all"] {
         let run = environment.run(&format!("{command} -n shopp --dir policies"));
         let note =
             "note: the folder has no proposals or policies in namespace shopp; did you mean shop?";

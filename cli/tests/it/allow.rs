@@ -16,7 +16,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     proposal shop/deployment-web-egress allows ujr958z (dry run)
     ----- stderr -----
-    warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
+    note: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     assert_eq!(environment.files("policies"), before);
@@ -25,7 +25,7 @@ fn allows_all_seen_addresses_of_an_external_peer() {
     ----- stdout -----
     proposal shop/deployment-web-egress allows ujr958z
     ----- stderr -----
-    warning: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
+    note: ujr958z: api.example.com may get other addresses, which stay denied; to avoid that, roll back and allow it with --name or --cidr
     new rules in shop/deployment-web-egress: to 203.0.113.7/32 on 443/TCP, to 203.0.113.8/32 on 443/TCP, to 203.0.113.9/32 on 443/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
@@ -89,7 +89,7 @@ fn allows_a_workload_by_its_pod_labels() {
     ----- stdout -----
     proposal shop/deployment-web-egress allows uv1v9c5
     ----- stderr -----
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
+    note: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
     new rules in shop/deployment-web-egress: to shop/statefulset/db on 9999/TCP
     ");
     insta::assert_snapshot!(egress_diff(&environment), @"
@@ -209,9 +209,9 @@ fn warns_about_a_cidr_for_pods() {
     ----- stdout -----
     proposal shop/deployment-web-egress allows uv1v9c5 (dry run)
     ----- stderr -----
-    warning: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
-    warning: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
-    warning: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
+    note: uv1v9c5: its address is not known: check that it is in 10.99.0.0/16
+    note: uv1v9c5: the addresses of pods change, and some network plugins do not match pods by address
+    note: uv1v9c5: the proposal shop/statefulset-db-ingress has no rule for it either; run kubectl netenf allow cc51c3553 -n shop --dir policies
     new rules in shop/deployment-web-egress: to 10.99.0.0/16 on 9999/TCP
     ");
 }
@@ -309,7 +309,9 @@ fn a_rule_for_a_network_without_addresses_covers_it() {
             );
             environment.run("promote --all --dir policies");
         }
-        environment.run_ok("promote --all --protect --accept window,new-rules --dir policies");
+        environment.run_ok(
+            "promote --all --protect --accept window,new-rules,monitor,unseen --dir policies",
+        );
         environment.run_ok("violations --exit-code --input-file pub.json --dir policies");
     }
 }

@@ -1,10 +1,11 @@
-//! What derived policies allow on the first day, and `--scope application` up to narrow policies.
+//! What derived policies allow on the first day, and a boundary up to narrow policies.
 
 use rstest::rstest;
 
 use crate::environment::Environment;
 
-const APPLICATION: &str = "--enforcer calico --scope application";
+const APPLICATION: &str = "--enforcer calico --direction egress";
+const NARROW: &str = "--enforcer calico --scope workload";
 
 fn of_case(name: &str) -> Environment {
     let environment = Environment::new();
@@ -23,7 +24,7 @@ fn pod(name: &str, namespace: &str, labels: &str) -> String {
 
 /// Writes the policies, and a stranger.
 fn derive(environment: &Environment, flags: &str) {
-    let policies = environment.run_ok(&format!("derive -f app.yaml {flags}"));
+    let policies = environment.run_ok(&format!("derive -f app.yaml {flags} --accept uncovered"));
     environment.write(
         "derived.yaml",
         policies + &pod("stranger", "other", "") + &pod("neighbor", "default", ""),
@@ -42,16 +43,11 @@ fn works(environment: &Environment, connection: &str) -> bool {
 #[rstest]
 #[case(
     "namespace-answer",
-    "--enforcer calico",
+    NARROW,
     "deploy/planner deploy/runner:7000",
     "deploy/planner deploy/runner:7001"
 )]
-#[case(
-    "bare-cronjob",
-    "--enforcer calico",
-    "cronjob/sweep deploy/books:5432",
-    "deploy/other deploy/books:5432"
-)]
+#[case("bare-cronjob", NARROW, "cronjob/sweep deploy/books:5432", "deploy/other deploy/books:5432")]
 #[case(
     "second-client",
     APPLICATION,
@@ -67,19 +63,19 @@ fn works(environment: &Environment, connection: &str) -> bool {
 #[case("internal-class", APPLICATION, "192.0.2.1 deploy/site:7001", "192.0.2.1 deploy/ledger:7001")]
 #[case(
     "internal-class",
-    "--enforcer cilium --scope application",
+    "--enforcer cilium",
     "192.0.2.1 deploy/site:7001",
     "192.0.2.1 deploy/site:7000"
 )]
 #[case(
     "internet",
-    "--enforcer calico --scope application --internet reader",
+    "--enforcer calico --direction egress --internet reader",
     "deploy/reader 192.0.2.1:443",
     "deploy/books 192.0.2.1:443"
 )]
 #[case(
     "api-port",
-    "--enforcer cilium --scope application --internet all",
+    "--enforcer cilium --direction egress --internet all",
     "deploy/watcher 192.0.2.1:80",
     "deploy/watcher 10.0.0.1:80"
 )]
@@ -95,19 +91,19 @@ fn the_right_connections_work(
 }
 
 #[rstest]
-#[case("internet", "--enforcer calico", "the internet is closed")]
-#[case("api-port", "--enforcer cilium", "add --api-server")]
-#[case("test-hook", "--enforcer calico", "nothing is known to be missing")]
-#[case("self-address", "--enforcer calico", "no client found")]
-#[case("container-port", APPLICATION, "nothing is known to be missing")]
+#[case("internet", NARROW, "The internet is closed")]
+#[case("api-port", "--enforcer cilium --scope workload", "add --api-server")]
+#[case("test-hook", NARROW, "next: deploy")]
+#[case("self-address", NARROW, "no client found")]
+#[case("container-port", APPLICATION, "next: deploy")]
 #[case(
     "internet",
     "--enforcer calico --internet reader",
-    "error: --internet needs --scope application"
+    "error: --internet needs --direction egress"
 )]
 #[case(
     "internet",
-    "--enforcer calico --scope application --internet eader",
+    "--enforcer calico --direction egress --internet eader",
     "error: --internet names eader"
 )]
 fn it_says_what_is_closed(#[case] name: &str, #[case] flags: &str, #[case] text: &str) {
@@ -119,30 +115,26 @@ fn it_says_what_is_closed(#[case] name: &str, #[case] flags: &str, #[case] text:
 #[case("world:443", true)]
 #[case("0.0.0.0/0:443", true)]
 #[case("192.0.2.0/24:443", false)]
-fn the_note_about_the_internet_agrees_with_the_rules(
-    #[case] peer: &str,
-    #[case] is_open: bool,
-    #[values("", "--scope application --internet none")] scope: &str,
-) {
+fn the_note_about_the_internet_agrees_with_the_rules(#[case] peer: &str, #[case] is_open: bool) {
     let environment = of_case("internet");
     let annotated = format!(
         "{{name: reader, annotations: {{networkenforcer.kubewarden.io/intent-to: '{peer}'}}}}"
     );
     environment
         .write("app.yaml", environment.read("app.yaml").replace("{name: reader}", &annotated));
-    let flags = format!("--enforcer calico {scope}");
+    let flags = format!("{NARROW} --accept uncovered");
 
-    derive(&environment, &flags);
+    derive(&environment, NARROW);
     let run = environment.run(&format!("derive -f app.yaml {flags}"));
 
     assert_eq!(works(&environment, "deploy/reader 203.0.113.1:443"), is_open);
-    assert!(run.stderr.contains("note: the internet is closed"), "{run}");
+    assert!(run.stderr.contains("The internet is closed"), "{run}");
     let names_reader = run.stderr.contains("closed, except for default/deployment/reader");
     assert_eq!(names_reader, is_open, "{run}");
 }
 
 #[test]
-fn an_application_has_few_policies_and_one_question() {
+fn an_application_has_few_policies() {
     insta::assert_snapshot!(
         of_case("second-client").run(&format!("derive -f app.yaml {APPLICATION}"))
     );
@@ -188,29 +180,14 @@ fn a_promoted_workload_leaves_the_open_inside() {
     environment.run_ok(promote);
     assert_eq!(verdicts(), [true, true, true]);
     environment.run_ok(&format!(
-        "{promote} --protect --accept window,new-rules,traffic,enforcer -f app.yaml -f derived.yaml"
+        "{promote} --protect --accept window,new-rules,traffic,enforcer,source,unseen --cluster-state app.yaml --cluster-state derived.yaml"
     ));
     assert_eq!(verdicts(), [false, true, true]);
-    let export = environment.run("export --dir policies -f app.yaml -f derived.yaml");
+    let export = environment.run("export --form native --dir policies -f app.yaml -f derived.yaml");
     assert!(export.stderr.contains(r#"["promoted-by-netenf","books"]"#), "{export}");
-    let export = environment.run("export --dir policies");
-    assert!(export.stderr.contains("keep these workloads open"), "{export}");
+    let export = environment.run("export --form native --dir policies");
     environment.write("export.yaml", export.stdout);
     derive(&environment, &format!("{APPLICATION} --cluster-state export.yaml"));
     assert!(!works(&environment, "deploy/jobs deploy/books:5432 -f export.yaml"));
     assert!(!works(&environment, "deploy/books 192.0.2.1:443 -f export.yaml"));
-}
-
-#[test]
-fn a_folder_keeps_the_policies_of_other_applications() {
-    let environment = Environment::new();
-    for release in ["shop", "wiki"] {
-        environment.write("app.yaml", pod(release, "default", &format!("release: {release}")));
-        let output =
-            environment.run_ok(&format!("derive -f app.yaml {APPLICATION} --dir policies"));
-        assert!(
-            output.contains("networkpolicy.yaml created") && !output.contains("removed"),
-            "{output}"
-        );
-    }
 }

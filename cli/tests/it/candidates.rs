@@ -5,7 +5,7 @@
 /// Checks what `complete` prints in a folder with the demo's proposals in `policies`.
 pub(crate) fn assert_candidates(complete: impl Fn(&[&str]) -> String) {
     insta::assert_snapshot!(complete(&["pro"]), @"
-    promote	Turn proposals into policies that monitor or protect
+    promote	Give a namespace or a workload policies that monitor, and then protect
     :4
     ");
     insta::assert_snapshot!(complete(&["promote", "--dir", "policies", ""]), @"
@@ -25,7 +25,7 @@ pub(crate) fn assert_candidates(complete: impl Fn(&[&str]) -> String) {
     :4
     ");
     insta::assert_snapshot!(complete(&["promote", "--accept"]), @"
-    --accept	Preflight checks to accept if they fail or warn
+    --accept	Preflight checks to accept if they fail
     :4
     ");
     insta::assert_snapshot!(complete(&["learn", "--input-file", ""]), @":0");

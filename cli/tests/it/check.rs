@@ -325,7 +325,7 @@ fn objects_from_filename_replace_those_of_the_cluster() {
 #[test]
 fn policies_of_the_folder_replace_those_of_the_cluster() {
     let environment = Environment::with_proposals();
-    environment.run_ok("promote deployment/api -n shop --protect --direction ingress --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment/api -n shop --protect --accept monitor,unseen --direction ingress --deny-uncovered all --dir policies");
     let policy = environment.read("policies/shop/deployment-api-ingress.policy.yaml");
     let state = environment.read("state.yaml");
     let open = policy.replace("port: 8080", "port: 8081");
@@ -377,7 +377,7 @@ fn resolves_services_to_their_pods() {
     ");
 }
 
-/// Policies of other APIs cause a warning. Unreadable objects cause an error.
+/// Policies of other APIs make the verdict unknown. Unreadable objects cause an error.
 #[test]
 fn reports_policies_that_it_cannot_evaluate() {
     let environment = Environment::new();
@@ -397,37 +397,10 @@ fn reports_policies_that_it_cannot_evaluate() {
             "check --from deploy/web --to deploy/api:8080 -n shop -o json -f {file} -f state.yaml"
         ))
     };
-    insta::assert_snapshot!(check("antrea.yaml"), @r#"
-    exit 0
-    ----- stdout -----
-    {
-      "from": "shop/deployment/web",
-      "to": "shop/deployment/api",
-      "port": 8080,
-      "protocol": "TCP",
-      "verdict": "allow",
-      "egress": {
-        "verdict": "allow",
-        "reason": "Default"
-      },
-      "ingress": {
-        "verdict": "allow",
-        "reason": "Default"
-      },
-      "pairs": 1,
-      "denied": 0,
-      "partlyAllowed": false,
-      "families": null,
-      "lookup": null,
-      "remarks": [],
-      "leftOut": [
-        "NetworkPolicy shop/api"
-      ]
-    }
-    ----- stderr -----
-    warning: NetworkPolicy shop/api: ignored: policies of crd.antrea.io/v1beta1 are not supported
-    "#);
-    for file in ["typing.yaml", "broken.yaml", "no.yaml"] {
+    let answer: serde_json::Value = check("antrea.yaml").stdout.parse().unwrap();
+    assert_eq!(answer["verdict"], "unknown");
+    assert_eq!(answer["leftOut"], serde_json::json!(["NetworkPolicy shop/api"]));
+    for file in ["antrea.yaml", "typing.yaml", "broken.yaml", "no.yaml"] {
         assert_eq!(check(file).code, 3, "{}", check(file));
     }
     insta::assert_snapshot!(check("typing.yaml").stderr, @"
@@ -465,7 +438,7 @@ fn only_objects_that_matter_change_the_exit_code() {
 fn fails_without_the_labels_of_a_workload() {
     let environment = Environment::with_proposals();
     environment.forget_objects("policies");
-    environment.run_ok("promote deployment/web -n shop --protect --direction egress --deny-uncovered all --dir policies");
+    environment.run_ok("promote deployment/web -n shop --protect --accept monitor,unseen --direction egress --deny-uncovered all --dir policies");
     let name = "policies/shop/deployment-web-egress.policy.yaml";
     let policy = environment.read(name);
     let wider = policy.replacen(

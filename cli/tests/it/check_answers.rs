@@ -137,7 +137,7 @@ fn evaluates_our_policies_for_istio() {
 fn evaluates_an_exported_authorization_policy() {
     let environment = Environment::new();
     environment.write("policies/shop/api.policy.yaml", ISTIO);
-    environment.run_ok("export --output-dir deploy --dir policies");
+    environment.run_ok("export --form native --output-dir deploy --dir policies");
     let check = "check --from shop/deploy/web --to shop/deploy/api:8080 -f deploy --cluster-state state.yaml";
     insta::assert_snapshot!(environment.run(check), @"
     exit 1

@@ -56,14 +56,14 @@ fn completes_for_kubectl() {
     derive	Derive policies from manifests, before there is any traffic
     apply	Apply manifests with their derived policies, policies first
     get	List proposals and policies
-    diff	Show what promoting would allow, or what protecting would have denied
+    diff	Show what promoting would allow, or what a draft would deny
     review	Decide on connections, and take namespaces to protect mode, in a terminal
     allow	Allow a connection that is blocked, or would be blocked in protect mode
     ignore	Set a proposal aside, so that it is only promoted by name
     relearn	Delete a proposal, so that it is learned again from new traffic
-    promote	Turn proposals into policies that monitor or protect
+    promote	Give a namespace or a workload policies that monitor, and then protect
     confirm	End the trial of protect mode, and keep the policies in force
-    demote	Take a policy one step back: from protect to monitor, or from monitor to a proposal
+    demote	Stop blocking: return policies to monitor mode
     violations	List connections that policies deny, or would deny in protect mode
     ack	Keep a connection blocked on purpose, so that it is no longer reported
     prune	Remove rules that are unused, or whose peer no longer exists

@@ -9,7 +9,8 @@ use crate::specifications::protect;
 
 /// The policies whose check `source` fails, with its details.
 fn unwatched(environment: &Environment) -> Vec<String> {
-    let run = environment.run("promote --all -n shop --protect --dry-run -o json --dir policies");
+    let run = environment
+        .run("promote --all -n shop --protect --accept monitor --dry-run -o json --dir policies");
     let output: Value = run.stdout.parse().unwrap();
     let items = output["items"].as_array().unwrap().iter().filter_map(|item| {
         let mut checks = item["preflight"].as_array()?.iter();
@@ -114,9 +115,7 @@ fn a_silent_node_fails_the_preflight_until_it_reports(
     learn_minutes(&environment, 0..10, last_report);
     let silent = "statefulset-api-ingress: its pods on the node n2, which sends no flows";
     assert_eq!(unwatched(&environment).concat(), if is_silent { silent } else { "" });
-    for verb in
-        ["audit", "map --output-file -", "diff --against-traffic", "diff --draft policy.yaml"]
-    {
+    for verb in ["audit", "map --output-file -", "diff --draft policy.yaml"] {
         let run =
             environment.run(&format!("{verb} -n shop --cluster-state objects.yaml --dir policies"));
         let words = run.to_string().split_whitespace().collect::<Vec<_>>().join(" ");
@@ -158,7 +157,7 @@ fn a_stranger_beside_a_rule_for_one_private_address_is_no_unexpected_denial() {
     environment.run_ok("learn --input-file flows.gz --cluster-state state.gz --dir policies");
     environment.run_ok("allow -n shop u9jzeev --cidr 172.30.0.2/32 --dir policies");
     environment.run_ok(
-        "promote deployment-api-ingress -n shop --protect --accept window,new-rules --dir policies",
+        "promote deployment-api-ingress -n shop --protect --accept window,new-rules,monitor,unseen --dir policies",
     );
     let run = environment
         .run("violations -n shop --input-file denied.gz --cluster-state state.gz --dir policies");

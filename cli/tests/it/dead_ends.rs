@@ -6,7 +6,7 @@ use crate::environment::Environment;
 use crate::node_recording::{flow, with_recording};
 
 const LEARN: &str = "learn --input-file node.jsonl --cluster-state state.yaml --dir policies";
-const PROTECT: &str = "promote --all -n shop --protect --accept window,new-rules,declared,unseen --cluster-state state.yaml --dir policies";
+const PROTECT: &str = "promote --all -n shop --protect --accept window,new-rules,declared,unseen,monitor --cluster-state state.yaml --dir policies";
 
 /// The commands that `diff` prints for uncovered items.
 fn commands(environment: &Environment) -> Vec<String> {
@@ -60,7 +60,7 @@ fn both_ends_of_a_node_port_are_protected_by_the_commands_of_diff() {
 #[test]
 fn a_node_port_can_be_left_denied() {
     let environment = with_node_port();
-    let run = environment.run(&format!("{PROTECT} --deny-all --deny-uncovered all"));
+    let run = environment.run(&format!("{PROTECT} --deny-uncovered all"));
     assert_eq!(run.code, 0, "{run}");
 }
 
@@ -185,8 +185,9 @@ fn the_preflight_says_what_it_cannot_check_without_objects() {
     environment.write("state.yaml", environment.read("state.yaml") + plugin);
     environment.run_ok(LEARN);
     environment.forget_objects("policies");
-    let run = environment.run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run"));
-    assert!(run.to_string().contains("other clients were not checked"), "{run}");
+    let run = environment
+        .run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run").replace("unseen,", ""));
+    assert!(run.code == 1 && run.stderr.contains("other clients were not checked"), "{run}");
 }
 
 /// `diff` after a pod with these labels has called `api`. `objects` are its owners.

@@ -1,10 +1,10 @@
 use crate::environment::Environment;
 
 #[test]
-fn demotes_one_step_at_a_time() {
+fn goes_past_monitor_mode_only_on_request() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
     exit 0
     ----- stdout -----
@@ -14,16 +14,15 @@ fn demotes_one_step_at_a_time() {
     ");
     insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
     exit 0
+    ----- stderr -----
+    note: the policies are in monitor mode already; --to proposal turns them into proposals
+    ");
+    insta::assert_snapshot!(environment.run("demote statefulset/db --to proposal -n shop --dir policies"), @"
+    exit 0
     ----- stdout -----
     policy shop/statefulset-db-ingress demoted (proposal)
     ----- stderr -----
     undo with kubectl netenf promote statefulset-db-ingress -n shop --dir policies
-    ");
-    insta::assert_snapshot!(environment.run("demote statefulset/db -n shop --dir policies"), @"
-    exit 1
-    ----- stderr -----
-    error: no policy is selected; proposals cannot be demoted
-    hint: kubectl netenf get -n shop --dir policies lists proposals and policies
     ");
     insta::assert_snapshot!(environment.run("get statefulset/db --dir policies"), @"
     exit 0
@@ -33,18 +32,16 @@ fn demotes_one_step_at_a_time() {
     ");
 }
 
-/// A policy that only reported violations must not be protected by undoing its demotion.
+/// The way back into force leads through monitor mode.
 #[test]
-fn suggests_to_undo_each_step() {
+fn the_undo_of_a_demotion_to_proposals_only_monitors() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor --deny-uncovered all --dir policies");
     environment.run_ok("promote deployment/api -n shop --direction ingress --dir policies");
-    let run = environment.run("demote statefulset/db deployment/api -n shop --dir policies");
-    insta::assert_snapshot!(run.stderr, @"
-    undo with kubectl netenf promote deployment-api-ingress -n shop --dir policies
-    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop --dir policies
-    ");
+    let run = environment
+        .run("demote --to proposal statefulset/db deployment/api -n shop --dir policies");
+    insta::assert_snapshot!(run.stderr, @"undo with kubectl netenf promote deployment-api-ingress statefulset-db-ingress -n shop --dir policies");
 }
 
 #[test]
@@ -54,7 +51,7 @@ fn promoting_and_demoting_keep_the_evidence() {
     let evidence = |text: String| text.split("rules:").nth(1).unwrap().to_owned();
     let before = evidence(environment.read(file));
     environment.run_ok("promote statefulset/prometheus -n monitoring --dir policies");
-    environment.run_ok("demote statefulset/prometheus -n monitoring --dir policies");
+    environment.run_ok("demote --to proposal statefulset/prometheus -n monitoring --dir policies");
     assert_eq!(evidence(environment.read(file)), before);
 }
 
@@ -62,25 +59,13 @@ fn promoting_and_demoting_keep_the_evidence() {
 fn demotes_directly_to_a_proposal() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("demote statefulset/db --to proposal -n shop --dir policies"), @"
     exit 0
     ----- stdout -----
     policy shop/statefulset-db-ingress demoted (proposal)
     ----- stderr -----
-    undo with kubectl netenf promote --protect statefulset-db-ingress -n shop --dir policies
-    ");
-}
-
-#[test]
-fn refuses_to_demote_to_the_current_mode() {
-    let environment = Environment::with_proposals();
-    environment.run_ok("promote statefulset/db -n shop --dir policies");
-    insta::assert_snapshot!(environment.run("demote statefulset/db --to monitor -n shop --dir policies"), @"
-    exit 1
-    ----- stderr -----
-    error: cannot demote policy shop/statefulset-db-ingress: it is already in monitor mode
-    hint: kubectl netenf get -n shop --dir policies shows its mode
+    undo with kubectl netenf promote statefulset-db-ingress -n shop --dir policies
     ");
 }
 
@@ -89,7 +74,7 @@ fn a_dry_run_changes_nothing() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote --all -n shop --dir policies");
     let before = environment.files("policies");
-    insta::assert_snapshot!(environment.run("demote --all -n shop --dry-run --dir policies"), @"
+    insta::assert_snapshot!(environment.run("demote --to proposal --all -n shop --dry-run --dir policies"), @"
     exit 0
     ----- stdout -----
     policy shop/deployment-api-egress demoted (proposal) (dry run)
@@ -106,7 +91,8 @@ fn a_namespace_returns_to_monitor_mode_with_a_warning_for_pods_that_stay_isolate
     let environment = Environment::with_proposals();
     let flags = "-n shop --dir policies --cluster-state state.yaml";
     environment.run_ok("promote deployment/web -n shop --dir policies");
-    environment.run_ok(&format!("promote deployment/api --protect --skip-monitor --yes {flags}"));
+    environment
+        .run_ok(&format!("promote deployment/api --protect --accept monitor,unseen --yes {flags}"));
     let closed = "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: closed}, spec: {podSelector: {}}}";
     std::fs::write(environment.path("closed.yaml"), format!("---\n{closed}")).unwrap();
 

@@ -5,7 +5,7 @@ use rstest::rstest;
 
 use crate::environment::Environment;
 
-const DERIVE: &str = "derive -f manifests --enforcer calico";
+const DERIVE: &str = "derive -f manifests --enforcer calico --scope workload";
 const STORE: &str =
     "derive -f manifests --enforcer calico --cluster-state state.yaml --dir policies";
 const LEARN: &str = "learn --input-file flows.jsonl --cluster-state state.yaml --dir policies";
@@ -27,8 +27,7 @@ fn explains_each_connection_without_the_value_of_a_secret() {
         "{name: PAY_URL, value: 'https://pay.example.com'}, {name: CACHE_ADDR, value: 'cache:6379'}",
     );
     assert_snapshot!(environment.run(&format!("{DERIVE} --explain --default-deny ingress")));
-    for flags in
-        ["", " --explain", " --explain -o json", " --form proposal", " --against state.yaml"]
+    for flags in ["", " --accept uncovered", " --explain", " --explain -o json", " --form proposal"]
     {
         let run = environment.run(&format!("{DERIVE}{flags}")).to_string();
         assert!(!run.contains("example-password"), "{run}");
@@ -39,36 +38,14 @@ fn explains_each_connection_without_the_value_of_a_secret() {
 fn the_printed_policies_allow_exactly_what_is_declared() {
     let environment = Environment::new();
     environment.write("derived.yaml", environment.run_ok(DERIVE));
-    assert_snapshot!(environment.run("derive -f manifests --against derived.yaml"), @r"
-    exit 0
-    ----- stderr -----
-    0 declared connections blocked, 0 allowed but not declared, 0 not checked
-    ");
+    let audit = environment.run_ok("audit -f manifests -f derived.yaml --all --fail-on low");
+    assert!(audit.contains("no findings"), "{audit}");
     let check =
         "check -n shop --cluster-state state.yaml -f derived.yaml --to statefulset/db:5432 --from";
     assert_eq!(
         ["api", "web"].map(|from| environment.run(&format!("{check} deployment/{from}")).code),
         [0, 1]
     );
-}
-
-#[test]
-fn an_audit_fails_on_the_chosen_differences() {
-    let environment = Environment::new();
-    let policies = environment.run_ok(DERIVE);
-    environment.write("wrong.yaml", policies.replace("port: 8080", "port: 80"));
-    assert_snapshot!(environment.run("derive -f manifests --against wrong.yaml --fail-on blocked"));
-    environment.write("wide.yaml", environment.run_ok(&format!("{DERIVE} --default-deny ingress")));
-    let code =
-        |flags| environment.run(&format!("derive -f manifests --against wide.yaml{flags}")).code;
-    assert_eq!([code(""), code(" --fail-on blocked")], [1, 0]);
-    environment.write("cilium.yaml", environment.run_ok("derive -f manifests --enforcer cilium"));
-    let audit = environment.run("derive -f manifests --against cilium.yaml");
-    assert_eq!(audit.code, 0, "{audit}");
-    let written = environment.run_ok("derive -f manifests --enforcer cilium");
-    environment.write("cilium.yaml", written.replace("8080", "80"));
-    let audit = environment.run("derive -f manifests --against cilium.yaml --fail-on blocked");
-    assert_eq!(audit.code, 1, "{audit}");
 }
 
 #[rstest]
@@ -116,16 +93,16 @@ fn a_hint_is_not_protected_without_consent() {
     );
     let check =
         "check -n shop --cluster-state state.yaml --from deployment/web --to statefulset/db:5432";
-    for (flags, code) in [("", 1), (" --allow-hints", 0)] {
+    for (flags, code) in [(" --accept uncovered", 1), (" --allow-hints", 0)] {
         environment.write("derived.yaml", environment.run_ok(&format!("{DERIVE}{flags}")));
         assert_eq!(environment.run(&format!("{check} -f derived.yaml")).code, code);
     }
     environment.run_ok(STORE);
     environment.run_ok("promote --all --dir policies");
     let run = environment
-        .run("promote deployment/web -n shop --protect --accept window,enforcer --dir policies");
+        .run("promote deployment/web -n shop --protect --accept window,enforcer,monitor,unseen --dir policies");
     assert!(
-        run.code == 1 && run.to_string().contains("uncovered: 1 (db 5432/TCP uncertain"),
+        run.code == 1 && run.stderr.contains("shop/statefulset/db 5432/TCP: not seen yet"),
         "{run}"
     );
     assert_eq!(environment.run(&format!("{check} --assume-protect --dir policies")).code, 1);
@@ -148,7 +125,8 @@ fn a_folder_gets_native_files_and_keeps_those_of_people() {
     environment.write("manifests/pg.yaml", cluster);
     environment.write("policies/shop/mine.networkpolicy.yaml", "# Mine\n");
     let native = |flags: &str| -> Vec<String> {
-        let output = environment.run_ok(&format!("{STORE}{flags}"));
+        let output = environment
+            .run_ok(&format!("{STORE} --scope workload --accept isolated,uncovered{flags}"));
         output
             .lines()
             .filter(|line| line.contains(".yaml"))
@@ -177,16 +155,15 @@ fn a_folder_gets_native_files_and_keeps_those_of_people() {
 }
 
 #[test]
-fn a_broken_document_is_named_and_the_rest_is_used() {
+fn a_broken_document_stops_it_until_that_is_accepted() {
     let environment = Environment::new();
     let expected = environment.run_ok(DERIVE);
     environment.write(
         "manifests/broken.yaml",
         "kind: ConfigMap\nmetadata: {name: a}\n---\nkind: Service\nmetadata:\n  name: [b\n",
     );
-    let run = environment.run(DERIVE);
-    assert_eq!((run.code, &run.stdout), (1, &expected));
-    assert_snapshot!(environment.run(&format!("{DERIVE} --strict")));
+    assert_snapshot!(environment.run(DERIVE));
+    assert_eq!(environment.run_ok(&format!("{DERIVE} --accept unread")), expected);
 }
 
 #[test]
@@ -237,10 +214,10 @@ fn a_kustomization_that_only_lists_its_files_is_a_folder() {
 fn the_gravest_finding_is_first_and_repeats_are_merged(#[case] case: &str) {
     let manifests =
         std::fs::read(netenf_testkit::testdata(&format!("derive/{case}.yaml"))).unwrap();
-    let command = "derive -f - --enforcer calico --form";
+    let command = "derive -f - --enforcer calico --scope workload --form";
     let environment = Environment::new();
     let native = environment.run_with_input(&format!("{command} native"), &manifests);
-    assert_eq!(native.stdout.contains("default-deny"), native.code == 0);
+    assert_eq!((native.code, &*native.stdout), (1, ""));
     assert_snapshot!(case, environment.run_with_input(&format!("{command} intent"), &manifests));
 }
 
@@ -254,9 +231,9 @@ fn a_port_without_a_client_is_not_protected_until_an_intent_decides() {
     );
     environment.run_ok(STORE);
     environment.run_ok("promote --all --dir policies");
-    let protect =
-        "promote statefulset/db -n shop --protect --accept window,enforcer --dir policies";
-    let is_stopped = || environment.run(protect).to_string().contains(" unknown owner [");
+    let protect = "promote statefulset/db -n shop --protect --accept window,enforcer,monitor,unseen --dir policies";
+    let is_stopped =
+        || environment.run(protect).stderr.contains("unknown-clients -> shop/statefulset/db 8008");
     assert!(is_stopped(), "{}", environment.run(protect));
     let intents = environment.run_ok(&format!("{DERIVE} --form intent"));
     environment.write("manifests/intents.yaml", intents.replace("# - \"8008", "- \"8008"));
@@ -275,7 +252,8 @@ fn reads_lists_and_standard_input_into_the_given_namespace() {
         .flat_map(u16::to_le_bytes)
         .collect();
     for input in [manifests.as_bytes(), list.as_bytes(), &utf16] {
-        let run = environment.run_with_input("derive -f - -n shop --enforcer calico", input);
+        let run = environment
+            .run_with_input("derive -f - -n shop --enforcer calico --scope workload", input);
         assert_eq!(run.stdout, environment.run_ok(DERIVE), "{run}");
     }
 }

@@ -18,7 +18,7 @@ fn shows_what_a_proposal_allows() {
     ? uncovered <- node/n2  8080/TCP  4 times  last 8h ago  never answered  [c439ee66b]
         the server never answered; if it should, allow all nodes: kubectl netenf allow c439ee66b -n shop --dir policies
     ");
-    insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @"
+    insta::assert_snapshot!(environment.run("diff deployment/web --direction egress -o markdown --dir policies"), @r"
     exit 1
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
@@ -26,8 +26,8 @@ fn shows_what_a_proposal_allows() {
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/TCP | not seen  infrastructure |
     | shop/deployment-web-egress | + allow | kube-system/dns | 53/UDP | 10 times  last 5h ago  infrastructure |
     | shop/deployment-web-egress | + allow | shop/deployment/api | 8080/TCP | 40 times  last 3h ago |
-    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8 times  last 5h ago  external  [c7e1eb683] |
-    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1 time  last 15h ago  never answered  [cc51c3553] |
+    | shop/deployment-web-egress | ? uncovered | external/api.example.com (3 addresses) | 443/TCP | 8 times  last 5h ago  external  \[c7e1eb683\] |
+    | shop/deployment-web-egress | ? uncovered | shop/statefulset/db | 9999/TCP | 1 time  last 15h ago  never answered  \[cc51c3553\] |
     ");
 }
 
@@ -112,7 +112,7 @@ fn yaml_is_a_unified_diff() {
 #[test]
 fn exits_with_0_without_differences() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o markdown"), @"
+    insta::assert_snapshot!(environment.run("diff --base policies --dir policies -o markdown"), @r"
     exit 0
     ----- stdout -----
     | Policy | | Peer | Port | Evidence |
@@ -160,7 +160,7 @@ fn shows_a_changed_mode() {
         .status()
         .unwrap();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(environment.run("diff statefulset/db --base old --dir policies"), @"
     exit 1
     ----- stdout -----
@@ -169,52 +169,6 @@ fn shows_a_changed_mode() {
       allow        <- shop/deployment/api  5432/TCP  40 times  last 3h ago
       kept-blocked <- shop/deployment/web  9999/TCP  1 time  last 15h ago  never answered  [cc51c3553]
     ~ state           monitor to protect
-    ");
-}
-
-#[test]
-fn against_traffic_lists_connections_that_would_be_denied() {
-    let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies"), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic statefulset/db --dir policies"), @"
-    exit 0
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 126
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o markdown"), @"
-    exit 1
-    ----- stdout -----
-    | Policy | From | To | Port | Count | Reason | Uncovered |
-    |---|---|---|---|---|---|---|
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.7) | 443/TCP | 3 | no-rule | c7e1eb683 |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.8) | 443/TCP | 2 | no-rule | c7e1eb683 |
-    | shop/deployment-web-egress | shop/deployment/web | external/api.example.com(203.0.113.9) | 443/TCP | 3 | no-rule | c7e1eb683 |
-    ");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir policies -o yaml"), @"
-    exit 2
-    ----- stderr -----
-    error: --against-traffic has no -o yaml
-    hint: use -o text, markdown or json
-    ");
-    let json = environment.run("diff --against-traffic --dir policies -o json");
-    let value: serde_json::Value = serde_json::from_str(&json.stdout).unwrap();
-    assert_eq!((json.code, &value["denied"]), (1, &serde_json::json!(8)));
-    environment.write("empty/.keep", "");
-    insta::assert_snapshot!(environment.run("diff --against-traffic --dir empty"), @"
-    exit 3
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 0
-    ----- stderr -----
-    error: nothing was checked: no proposal or policy is selected
-    hint: list all objects with kubectl netenf get -A --dir empty
     ");
 }
 
@@ -283,13 +237,13 @@ fn connectivity_compares_protecting_policies_with_all() {
     ~ nodes(n1,n2) -> shop/statefulset/db                       everything to everything (some pods, such as those on the same node)
     - world(0.0.0.0/0) -> shop/statefulset/db                   everything
     ");
-    insta::assert_snapshot!(diff("sts/db -n shop -o markdown"), @"
+    insta::assert_snapshot!(diff("sts/db -n shop -o markdown"), @r"
     exit 1
     ----- stdout -----
     | | From | To | Ports |
     |---|---|---|---|
     | - | monitoring/statefulset/prometheus | shop/statefulset/db | everything |
-    | ~ | shop/deployment/api | shop/statefulset/db | everything to 5432/TCP |
+    | \~ | shop/deployment/api | shop/statefulset/db | everything to 5432/TCP |
     | - | shop/deployment/web | shop/statefulset/db | everything |
     | - | shop/statefulset/db | shop/deployment/api | everything |
     | - | shop/statefulset/db | shop/deployment/web | everything |
@@ -309,7 +263,7 @@ fn connectivity_compares_protecting_policies_with_all() {
       "world(0.0.0.0/0)" -> "shop/statefulset/db" [label="- everything", color=red, style=dashed];
     }
     "#);
-    environment.run_ok("promote sts/db -n shop --protect --deny-uncovered all --dir policies");
+    environment.run_ok("promote sts/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     insta::assert_snapshot!(diff("sts/db -n shop --cluster-state state.yaml"), @"
     exit 1
     ----- stdout -----
@@ -383,9 +337,9 @@ fn connectivity_compares_two_folders() {
     ");
 }
 
-/// A cluster-wide rule decides before the proposal: Accept allows more, Deny allows less.
+/// A cluster-wide rule decides before the proposal, and can allow more.
 #[test]
-fn against_traffic_applies_cluster_wide_policies() {
+fn the_preflight_applies_cluster_wide_policies() {
     let environment = Environment::with_proposals();
     let policy = |action: &str, port: u16| {
         format!(
@@ -395,76 +349,33 @@ fn against_traffic_applies_cluster_wide_policies() {
         )
     };
     environment.write("accept.yaml", policy("Accept", 443));
-    environment.write("deny.yaml", policy("Deny", 443));
-    let diff = |words: &str| {
-        environment
-            .run(&format!("diff deployment/web -n shop --against-traffic --dir policies {words}"))
-    };
-    insta::assert_snapshot!(diff(""), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       no-rule   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       no-rule   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
-    insta::assert_snapshot!(diff("--cluster-state accept.yaml"), @"
-    exit 0
-    ----- stdout -----
-    recorded connections that would be denied: 0 of 126
-    ");
-    insta::assert_snapshot!(diff("--cluster-state deny.yaml"), @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT      COUNT   REASON                                 UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP   2       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP   3       denied-by-ClusterNetworkPolicy/guard   c7e1eb683
-    recorded connections that would be denied: 8 of 126
-    ");
     insta::assert_snapshot!(environment.run(
-        "promote deployment/web -n shop --direction egress --protect --all-checks --dry-run --dir policies --cluster-state accept.yaml"
+        "promote deployment/web -n shop --direction egress --protect --accept monitor --all-checks --dry-run --dir policies --cluster-state accept.yaml"
     ), @"
     exit 1
-    ----- stdout -----
+    ----- stderr -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
     PREFLIGHT  deployment-web-egress  0 new rules in the last 1h of recorded traffic  pass
     PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
     PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0    pass
-    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
-    PREFLIGHT  deployment-web-egress  other policies that allow more for its pods: 1  warn  (narrow or delete them after the promotion, or accept with --accept open)
+    PREFLIGHT  deployment-web-egress  other policies that allow more for its pods: 1  FAIL  (narrow or delete them, or accept with --accept open)
       - ClusterNetworkPolicy guard allows 443/TCP to addresses outside the cluster
-    ----- stderr -----
-    error: not promoted: 1 check failed (deployment-web-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    PREFLIGHT  deployment-web-egress  proposals that were never in monitor mode       accepted
+    Connections that would be blocked, and that nobody has decided:
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 --cluster-state accept.yaml -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 --cluster-state accept.yaml -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted --cluster-state accept.yaml -n shop --dir policies
+    error: nothing was promoted in namespace shop: 2 undecided connections and 1 failed check (open)
+    hint: follow the steps above, and repeat the command
     ");
 }
 
 /// A policy in monitor mode that allows no egress of `web`.
 const DENY_ALL_EGRESS: &str = "apiVersion: networkenforcer.kubewarden.io/v1alpha1\nkind: WorkloadNetworkPolicy\nmetadata: {name: deployment-web-egress, namespace: shop}\nspec: {backend: kubernetes, mode: monitor, kubernetes: {podSelector: {matchLabels: {app: web}}, policyTypes: [Egress]}}\n";
-
-#[test]
-fn against_traffic_ignores_proposals_that_have_a_policy() {
-    let environment = Environment::with_proposals();
-    environment.write("policies/shop/deployment-web-egress.policy.yaml", DENY_ALL_EGRESS);
-    let diff =
-        environment.run("diff deployment-web-egress -n shop --against-traffic --dir policies");
-    insta::assert_snapshot!(diff, @"
-    exit 1
-    ----- stdout -----
-    POLICY                       FROM                  TO                                      PORT       COUNT   REASON    UNCOVERED
-    shop/deployment-web-egress   shop/deployment/web   kube-system/deployment/coredns          53/UDP     10      no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   shop/deployment/api                     8080/TCP   40      no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.7)   443/TCP    3       no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.8)   443/TCP    2       no-rule   <none>
-    shop/deployment-web-egress   shop/deployment/web   external/api.example.com(203.0.113.9)   443/TCP    3       no-rule   <none>
-    recorded connections that would be denied: 58 of 126
-    ----- stderr -----
-    ignored the proposal shop/deployment-web-egress: a policy of the same name replaces it; compare them with kubectl netenf diff -n shop --dir policies
-    ");
-}
 
 /// Protecting replaces the NetworkPolicy that a policy owns; another one stays in force.
 #[test]
@@ -483,21 +394,13 @@ fn ignores_only_network_policies_that_the_agent_created() {
     environment.write("foreign.yaml", network_policy(""));
     let traffic = |state: &str| {
         let of = "deployment-web-egress -n shop --dir policies --cluster-state";
-        let promote =
-            environment.run(&format!("promote {of} {state} --protect --all-checks --dry-run"));
-        let check = promote.stdout.lines().find(|line| line.contains("would be denied")).unwrap();
-        let diff = environment.run(&format!("diff {of} {state} --against-traffic"));
-        let last = diff.stdout.lines().last().unwrap();
-        format!("{check}\n{last}\n{}", promote.stderr.lines().next().unwrap())
+        let promote = environment.run(&format!(
+            "promote {of} {state} --protect --accept monitor --all-checks --dry-run"
+        ));
+        assert_eq!(promote.code, 1, "{promote}");
+        ["would be denied: 58 ", "would be denied: 0 ", "has its name, and is not"]
+            .map(|text| promote.stderr.contains(text))
     };
-    insta::assert_snapshot!(traffic("owned.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 58          FAIL  (kubectl netenf diff --against-traffic deployment-web-egress --cluster-state owned.yaml -n shop --dir policies lists them; accept with --accept traffic)
-    recorded connections that would be denied: 58 of 126
-    error: not promoted: 4 checks failed (deployment-web-egress)
-    ");
-    insta::assert_snapshot!(traffic("foreign.yaml"), @"
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 0           pass
-    recorded connections that would be denied: 0 of 126
-    warning: NetworkPolicy shop/deployment-web-egress: conflicts with the WorkloadNetworkPolicy of the same name, which does not control it: delete it or rename one of them
-    ");
+    assert_eq!(traffic("owned.yaml"), [true, false, false]);
+    assert_eq!(traffic("foreign.yaml"), [false, true, true]);
 }

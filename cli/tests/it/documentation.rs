@@ -13,6 +13,11 @@ const PROTECT: &str = concat!(
     "/../docs/tutorial.md >~/steps; source ~/steps; test -d policies",
 );
 
+/// Gives the database of the tutorial a policy of its own.
+const PROTECT_DATABASE: &str = "export NETENF_DIR=policies; \
+    kubectl netenf learn --input-file flows.jsonl --cluster-state state.yaml; \
+    kubectl netenf promote sts/db -n shop; kubectl netenf promote sts/db -n shop --protect --deny-uncovered all";
+
 fn output_page() -> String {
     std::fs::read_to_string(repository().join("docs/reference/output.md")).unwrap()
 }
@@ -20,7 +25,7 @@ fn output_page() -> String {
 /// `tests/cluster/guide.rs` runs the pages that need a cluster or Helm.
 #[rstest]
 #[case::tutorial("docs/tutorial.md", "cd ../..")]
-#[case::concepts("docs/concepts.md", PROTECT)]
+#[case::concepts("docs/concepts.md", PROTECT_DATABASE)]
 #[case::export("docs/guides/export.md", PROTECT)]
 #[case::folder("docs/guides/folder.md", "")]
 #[case::maintain("docs/guides/maintain.md", PROTECT)]
@@ -33,17 +38,11 @@ fn a_page_shows_the_real_output(#[case] page: &str, #[case] preparation: &str) {
     shell.follow(page, |kind, _| panic!("{kind} needs a cluster"));
 }
 
-/// Only the rule for the customers is wider than a recorded connection.
 #[test]
-fn the_tutorial_has_no_other_warning() {
+fn the_tutorial_has_no_warning_and_no_override() {
     let page = include_str!("../../../docs/tutorial.md");
-    let starts = ["warning:", "Warnings", "PREFLIGHT  warn"];
-    let is_warning = |line: &&str| starts.iter().any(|start| line.starts_with(start));
-    let warnings: Vec<_> = page.lines().filter(is_warning).collect();
-    assert_eq!(
-        warnings,
-        ["warning: c309c3191: the rule allows port 8080 from everyone, in and outside the cluster"]
-    );
+    assert!(!page.contains("warning:"));
+    assert!(!page.contains("--accept"));
 }
 
 /// The path of the first field that `shown` has and `real` lacks.

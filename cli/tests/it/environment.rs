@@ -15,6 +15,9 @@ use tempfile::TempDir;
 /// The current time in all tests: half an hour after the last flow of the demo.
 pub(crate) const NOW: &str = "2026-09-02T12:30:00Z";
 
+/// Accepts the checks that ask whether the traffic was watched long enough and completely.
+pub(crate) const UNWATCHED: &str = "--accept window,new-rules,monitor,unseen,restart,source";
+
 /// The root folder of the repository.
 pub(crate) fn repository() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -164,6 +167,19 @@ impl Environment {
         let run = self.run(line);
         assert_eq!(run.code, 0, "{line}\n{run}");
         run.stdout
+    }
+
+    /// Keeps each connection blocked that protecting `selection` would ask about. `selection` has the
+    /// flags for the folder and the objects too.
+    pub(crate) fn block_undecided(&self, selection: &str) {
+        let run = self.run(&format!("promote {selection} --protect --dry-run -o json"));
+        let report: serde_json::Value = run.stdout.parse().expect(&run.stderr);
+        let connections = report["connections"].as_array().unwrap();
+        let Some(first) = connections.first() else { return };
+
+        let ids: Vec<_> = connections.iter().map(|row| row["id"].as_str().unwrap()).collect();
+        let command = first["ack"].as_str().unwrap().trim_start_matches("kubectl netenf ");
+        self.run_ok(&command.replace(ids[0], &ids.join(" ")));
     }
 
     /// Whether `check` with these arguments would say that the connection is allowed. It starts no process.

@@ -3,7 +3,6 @@
 use std::io::Write as _;
 
 use crate::environment::{Environment, Run};
-use crate::export_into::NETWORK_POLICY;
 use crate::{help, recording};
 
 /// A NetworkPolicy for the demo's database.
@@ -41,10 +40,8 @@ fn prepare(learned: &Environment, command: &str) -> Environment {
         "check" => environment
             .write("expect.yaml", "allow: [{from: shop/deploy/web, to: 'shop/deploy/api:8080'}]"),
         "audit" => environment.write("../main/manifests/policy.yaml", POLICY),
-        "derive" => environment
-            .write("../main/policies/api.yaml", include_str!("../../../docs/demo/deploy/api.yaml")),
         "demote" => {
-            environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept new-rules -n shop --dir policies");
+            environment.run_ok("promote deployment-web-egress --protect --deny-uncovered all --accept new-rules,monitor,unseen -n shop --dir policies");
         }
         "ack" => {
             environment.run_ok("promote --all -n shop --dir policies");
@@ -52,10 +49,9 @@ fn prepare(learned: &Environment, command: &str) -> Environment {
         }
         "violations" => drop(environment.run_ok("promote deployment/api -n shop --dir policies")),
         "export" => {
-            environment.write("web.yaml", NETWORK_POLICY);
             environment.write("chart/Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
             environment.run_ok(
-                "promote statefulset/db -n shop --protect --deny-uncovered all --dir policies",
+                "promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies",
             );
         }
         "rollback" => {

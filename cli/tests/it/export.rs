@@ -4,8 +4,9 @@ fn with_protecting_policy() -> Environment {
     Environment::shared((), || {
         let environment = Environment::with_proposals();
         environment
-            .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+            .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
         environment.run_ok("promote deployment/api -n shop --dir policies");
+        environment.block_undecided("--all -A --dir policies");
         environment
     })
 }
@@ -18,7 +19,7 @@ fn exported_files(environment: &Environment) -> String {
 #[test]
 fn prints_network_policies_of_protecting_policies() {
     let environment = with_protecting_policy();
-    insta::assert_snapshot!(environment.run("export --dir policies"), @r#"
+    insta::assert_snapshot!(environment.run("export --form native --dir policies"), @r#"
     exit 0
     ----- stdout -----
     apiVersion: networking.k8s.io/v1
@@ -108,25 +109,20 @@ fn prints_workload_network_policies_without_status() {
           - protocol: TCP
             port: 5432
     ");
-    let names = environment.run_ok("export --as wnp --dir policies --assume-protect");
+    let names = environment
+        .run_ok("export --as wnp --dir policies --assume-protect --accept future-targets");
     assert!(!names.contains("mode: monitor"), "{names}");
 }
 
 #[test]
 fn writes_a_file_per_object_and_a_kustomization() {
     let environment = with_protecting_policy();
-    insta::assert_snapshot!(environment.run("export -n shop --assume-protect --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native -n shop --assume-protect --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
-    warning: shop/deployment-web-egress fails the preflight
-      uncovered: 1 (api.example.com 443/TCP external [c7e1eb683]), kept blocked: 1
-      recorded connections that would be denied: 8, all of them listed as uncovered
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
-    warning: shop/deployment-web-ingress fails the preflight
-      no rules: everything would be denied
-      uncovered: 1 (n2 8080/TCP never answered [c439ee66b])
+    note: enforcer: unknown, because the objects have no network plugin that netenf knows (deployment-api-egress, deployment-api-ingress, deployment-web-egress and 1 more)
+    note: workloads without pods, which get only their declared calls: 1 (deployment-api-ingress, deployment-web-ingress)
+      - shop/deployment/cache
     5 objects and kustomization.yaml written to deploy
     ");
     insta::assert_snapshot!(exported_files(&environment), @"
@@ -155,7 +151,7 @@ fn keeps_a_users_kustomization() {
     let environment = with_protecting_policy();
     let own = "resources:\n- my-shop.statefulset-db-ingress.networkpolicy.yaml\n# mine\n";
     environment.write("deploy/kustomization.yml", own);
-    insta::assert_snapshot!(environment.run("export statefulset/db --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native statefulset/db --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     1 object written to deploy
@@ -170,7 +166,7 @@ fn keeps_a_users_kustomization() {
         "deploy/kustomization.yml",
         "resources: [./shop.statefulset-db-ingress.networkpolicy.yaml]\n",
     );
-    insta::assert_snapshot!(environment.run("export statefulset/db --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native statefulset/db --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     1 object written to deploy
@@ -180,14 +176,14 @@ fn keeps_a_users_kustomization() {
 #[test]
 fn writes_no_folder_without_objects() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("export -n monitoring --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native -n monitoring --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 1 object; --assume-protect also exports these
     nothing to export
     ");
     assert!(!environment.path("deploy").exists());
-    insta::assert_snapshot!(environment.run("export -n monitoring --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native -n monitoring --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 1 object; --assume-protect also exports these
@@ -198,7 +194,7 @@ fn writes_no_folder_without_objects() {
 fn fails_if_the_output_folder_is_a_file() {
     let environment = with_protecting_policy();
     environment.write("deploy", "a file");
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 3
     ----- stderr -----
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
@@ -210,13 +206,14 @@ fn fails_if_the_output_folder_is_a_file() {
 #[test]
 fn removes_files_of_policies_that_are_gone() {
     let environment = with_protecting_policy();
-    environment.run_ok("export -n shop --assume-protect --output-dir deploy --dir policies");
+    environment
+        .run_ok("export --form native -n shop --assume-protect --output-dir deploy --dir policies");
     let own = "apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\n";
     environment.write("deploy/shop.mine.networkpolicy.yaml", own);
     let marked = environment.read("deploy/shop.deployment-api-egress.networkpolicy.yaml");
     environment.write("deploy/shop.$(reboot).networkpolicy.yaml", &marked);
     environment.write("deploy/README.md", &marked);
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
@@ -241,7 +238,7 @@ fn removes_files_of_policies_that_are_gone() {
     - shop.statefulset-db-ingress.networkpolicy.yaml
     ");
     environment.run_ok("demote statefulset/db -n shop --dir policies");
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 6 objects; --assume-protect also exports these
@@ -260,16 +257,16 @@ fn removes_files_of_policies_that_are_gone() {
 #[test]
 fn removes_only_files_of_the_selected_policies() {
     let environment = with_protecting_policy();
-    let all = "export --assume-protect --output-dir deploy --dir policies";
+    let all = "export --form native --assume-protect --accept future-targets --output-dir deploy --dir policies";
     environment.run_ok(all);
     let before = exported_files(&environment);
     for (line, gone) in [
         (
-            "export -n monitoring --output-dir deploy --dir policies",
+            "export --form native -n monitoring --output-dir deploy --dir policies",
             vec!["monitoring.statefulset-prometheus-egress.networkpolicy.yaml"],
         ),
         (
-            "export deployment/api -n shop --direction ingress --output-dir deploy --dir policies",
+            "export --form native deployment/api -n shop --direction ingress --output-dir deploy --dir policies",
             vec!["shop.deployment-api-ingress.networkpolicy.yaml"],
         ),
         ("export --as wnp --output-dir deploy --dir policies", vec![]),
@@ -292,11 +289,11 @@ fn removes_only_files_of_the_selected_policies() {
 #[test]
 fn exports_nothing_if_a_policy_is_invalid() {
     let environment = with_protecting_policy();
-    environment.run_ok("export --output-dir deploy --dir policies");
+    environment.run_ok("export --form native --output-dir deploy --dir policies");
     let before = environment.files("deploy");
     let policy = "policies/shop/statefulset-db-ingress.policy.yaml";
     environment.write(policy, environment.read(policy).replace("spec:", "spec: ["));
-    let run = environment.run("export --output-dir deploy --dir policies");
+    let run = environment.run("export --form native --output-dir deploy --dir policies");
     assert!(run.stderr.contains(policy), "{run}");
     assert_eq!(run.code, 3, "{run}");
     assert_eq!(environment.files("deploy"), before);
@@ -306,7 +303,7 @@ fn exports_nothing_if_a_policy_is_invalid() {
 fn never_overwrites_a_users_file() {
     let environment = with_protecting_policy();
     environment.write("deploy/shop.statefulset-db-ingress.networkpolicy.yaml", "mine\n");
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 1
     ----- stderr -----
     not exported, as not in protect mode: 5 objects; --assume-protect also exports these
@@ -320,11 +317,11 @@ fn never_overwrites_a_users_file() {
 #[test]
 fn keeps_a_kustomization_that_was_edited() {
     let environment = with_protecting_policy();
-    environment.run_ok("export --output-dir deploy --dir policies");
+    environment.run_ok("export --form native --output-dir deploy --dir policies");
     let changed = environment.read("deploy/kustomization.yaml") + "- more.yaml\n";
     environment.write("deploy/kustomization.yaml", &changed);
     environment.run_ok("demote statefulset/db -n shop --dir policies");
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 6 objects; --assume-protect also exports these
@@ -342,7 +339,7 @@ fn rejects_namespaces_with_path_separators() {
     for namespace in ["../shop", "/tmp/shop", ".."] {
         let hostile = policy.replace("namespace: shop", &format!("namespace: {namespace}"));
         environment.write("policies/hostile.yaml", hostile);
-        let run = environment.run("export --output-dir deploy/to --dir policies");
+        let run = environment.run("export --form native --output-dir deploy/to --dir policies");
         let written: Vec<String> = environment.files("deploy").into_keys().collect();
         assert!(
             written
@@ -357,7 +354,7 @@ fn rejects_namespaces_with_path_separators() {
 fn refuses_links_folders_and_pipes_in_place_of_files() {
     use std::os::unix::fs::symlink;
     let environment = with_protecting_policy();
-    environment.run_ok("export --output-dir deploy --dir policies");
+    environment.run_ok("export --form native --output-dir deploy --dir policies");
     let names = exported_files(&environment);
     environment.write("victim", "precious");
     environment.write("elsewhere/victim", "precious");
@@ -373,7 +370,7 @@ fn refuses_links_folders_and_pipes_in_place_of_files() {
             }
             // Earlier versions wrote to this file first.
             symlink("../victim", environment.path("deploy").join(format!(".{name}.part"))).unwrap();
-            let run = environment.run("export --output-dir deploy --dir policies");
+            let run = environment.run("export --form native --output-dir deploy --dir policies");
             assert_eq!(run.code, 3, "{obstacle}: {run}");
             assert!(run.stderr.contains(&format!("error: deploy/{name} ")), "{obstacle}: {run}");
             assert!(!environment.path("gone").exists(), "{obstacle}: {run}");
@@ -415,7 +412,7 @@ fn exports_nothing_in_monitor_mode_that_istio_could_enforce() {
         ("1.29.0", "--cluster-state istio.yaml", 1),
     ] {
         let environment = with_istio("monitor", version);
-        let run = environment.run(&format!("export --dir policies {state}"));
+        let run = environment.run(&format!("export --form native --dir policies {state}"));
         assert_eq!(run.code, 0, "{run}");
         let text = run.stdout;
         let count = |what: &str| text.matches(what).count();
@@ -428,8 +425,10 @@ fn exports_nothing_in_monitor_mode_that_istio_could_enforce() {
 #[test]
 fn removes_the_file_of_a_dry_run() {
     let environment = with_istio("monitor", "1.29.0");
-    environment.run_ok("export --output-dir deploy --cluster-state istio.yaml --dir policies");
-    insta::assert_snapshot!(environment.run("export --output-dir deploy --dir policies"), @"
+    environment.run_ok(
+        "export --form native --output-dir deploy --cluster-state istio.yaml --dir policies",
+    );
+    insta::assert_snapshot!(environment.run("export --form native --output-dir deploy --dir policies"), @"
     exit 0
     ----- stderr -----
     not exported, as not in protect mode: 1 object; --assume-protect also exports these
@@ -442,14 +441,15 @@ fn removes_the_file_of_a_dry_run() {
 #[test]
 fn recognizes_exported_policies_in_the_cluster() {
     let environment = with_protecting_policy();
-    let exported = environment.run_ok("export --assume-protect -n shop --dir policies");
+    let exported =
+        environment.run_ok("export --form native --assume-protect -n shop --dir policies");
     // Earlier versions wrote no label.
     let label = "  labels:\n    networkenforcer.kubewarden.io/exported: \"true\"\n";
     assert!(exported.contains(label), "{exported}");
     for (name, text) in [("new.yaml", exported.clone()), ("old.yaml", exported.replace(label, ""))]
     {
         environment.write(name, text);
-        let line = "promote deployment/api --protect --dry-run --deny-uncovered all --dir policies";
+        let line = "promote deployment/api --protect --accept monitor --dry-run --deny-uncovered all --dir policies";
         let without = environment.run(line);
         let with = environment.run(&format!("{line} --cluster-state {name}"));
         assert!(!with.stderr.contains("conflict"), "{with}");
@@ -467,7 +467,8 @@ fn refuses_a_policy_that_reaches_other_namespaces() {
     let policy =
         environment.read("policies/web.yaml").replace("namespace: shop", "namespace: istio-system");
     environment.write("policies/web.yaml", policy);
-    let export = "export --cluster-state state.yaml --output-dir deploy --dir policies";
+    let export =
+        "export --form native --cluster-state state.yaml --output-dir deploy --dir policies";
     insta::assert_snapshot!(environment.run(export), @"
     exit 1
     ----- stderr -----
@@ -481,12 +482,14 @@ fn refuses_a_policy_that_reaches_other_namespaces() {
 fn a_checkout_with_crlf_is_updated_like_the_original() {
     let [original, checkout] = ["\n", "\r\n"].map(|ending| {
         let environment = with_protecting_policy();
-        environment.run_ok("export -n shop --assume-protect --output-dir deploy --dir policies");
+        environment.run_ok(
+            "export --form native -n shop --assume-protect --output-dir deploy --dir policies",
+        );
         for name in exported_files(&environment).lines() {
             let path = format!("deploy/{name}");
             environment.write(&path, environment.read(&path).replace('\n', ending));
         }
-        environment.run_ok("export --output-dir deploy --dir policies");
+        environment.run_ok("export --form native --output-dir deploy --dir policies");
         environment.files("deploy")
     });
     assert_eq!(checkout, original);

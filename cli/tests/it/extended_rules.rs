@@ -4,10 +4,10 @@ use rstest::rstest;
 use serde_json::{Value, json};
 
 use crate::cilium_recording::{self, lines, to_name};
-use crate::environment::Environment;
+use crate::environment::{Environment, UNWATCHED};
 
 const LEARN: &str = "learn --input-file flows.jsonl --cluster-state state.yaml --dir policies";
-const PROTECT: &str = "promote --all -A --protect --accept window,new-rules --dir policies --cluster-state state.yaml";
+const PROTECT: &str = "promote --all -A --protect --accept window,new-rules,monitor,unseen --dir policies --cluster-state state.yaml";
 const EGRESS: &str = "deployment-web-egress";
 
 /// A folder that has learned `flows` in a cluster with this network plugin.
@@ -82,7 +82,7 @@ fn a_cilium_cluster_ends_without_uncovered_items_and_addresses(
             expected.len()
         );
     }
-    let exported = environment.run_ok("export -A --dir policies");
+    let exported = environment.run_ok("export --form native -A --dir policies");
     assert!(!exported.contains("ipBlock") && !exported.contains("CIDR"), "{exported}");
     let kinds: Vec<&str> =
         exported.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
@@ -164,7 +164,9 @@ fn a_pattern_is_only_suggested_and_replaces_its_names(
     assert_eq!(names(&proposal), ["*.example.com"]);
     assert_eq!(proposal["status"]["suggestions"], Value::Null);
     assert!(!proposal["status"]["uncovered"].to_string().contains("example.com"));
-    let exported = environment.run_ok("export -A --assume-protect --dir policies");
+    environment.block_undecided("--all -A --dir policies");
+    let exported = environment
+        .run_ok(&format!("export --form native -A --assume-protect {UNWATCHED} --dir policies"));
     assert!(exported.contains("**.example.com"), "{exported}");
 }
 
@@ -203,9 +205,9 @@ fn another_enforcer_fails_the_preflight_and_the_export() {
     for part in
         ["rules that Calico cannot enforce: 3", "api.example.com, seen at 203.0.113.7", "--cidr"]
     {
-        assert!(run.stdout.contains(part), "{run}");
+        assert!(run.stderr.contains(part), "{run}");
     }
-    let run = environment.run("export -A --assume-protect --dir policies");
+    let run = environment.run("export --form native -A --assume-protect --dir policies");
     assert!(
         run.code == 1 && run.stdout.is_empty() && run.stderr.contains("cannot enforce"),
         "{run}"
@@ -218,7 +220,7 @@ fn a_second_enforcer_would_deny_what_only_the_first_allows() {
     let both = [cilium_recording::state("cilium"), cilium_recording::state("calico-node")];
     environment.write("state.yaml", both.join("\n---\n"));
     let run = environment.run(&format!("{PROTECT} --deny-uncovered all"));
-    assert!(run.code == 1 && run.stdout.contains("cannot enforce: 3"), "{run}");
+    assert!(run.code == 1 && run.stderr.contains("cannot enforce: 3"), "{run}");
 }
 
 #[test]
@@ -289,8 +291,9 @@ fn derive_writes_the_same_rules(#[values("proposal", "monitor")] form: &str) {
     });
     environment.write("web.json", deployment.to_string());
     for (enforcer, has_rule) in [("cilium", true), ("node", true), ("calico", false)] {
-        let objects =
-            environment.run(&format!("derive -f web.json --enforcer {enforcer} --form {form}"));
+        let objects = environment.run(&format!(
+            "derive -f web.json --enforcer {enforcer} --scope workload --form {form}"
+        ));
         assert_eq!(
             objects.stdout.contains("domainName: api.example.com"),
             has_rule,

@@ -176,12 +176,9 @@ fn the_commands_that_derive_suggests_work(
     let refused = environment.run(&format!("derive -f manifests {flags}"));
     assert_eq!((refused.code, &*refused.stdout), (1, ""));
 
-    let narrow = suggested(&refused.stderr);
-    assert!(narrow.stdout.contains("name: default-deny"), "{narrow}");
-
-    let boundary = suggested(&narrow.stderr);
-    assert_eq!(boundary.code, 0, "{boundary}");
-    assert!(boundary.stderr.contains("the inside is open"), "{boundary}");
+    let derived = suggested(&refused.stderr);
+    assert_eq!(derived.code, 0, "{derived}");
+    assert_eq!(derived.stdout.contains("name: default-deny"), flags.contains("workload"));
 }
 
 #[test]
@@ -208,7 +205,7 @@ fn a_note_is_printed_once() {
 
     assert_eq!(notes(learn), 1);
     assert_eq!(notes(learn), 0);
-    assert_eq!(notes("promote namespace/shop --dir policies"), 0);
+    assert_eq!(notes("promote namespace/shop --scope workload --dir policies"), 0);
     // The note that the client uses the host's network belongs to the answer for each port.
     assert_eq!(notes("check --from cilium --to shop/deploy/api --cluster-state state.yaml"), 1);
 }

@@ -386,7 +386,7 @@ fn reads_standard_input_and_several_files() {
 }
 
 #[test]
-fn warns_about_an_invalid_line() {
+fn names_an_invalid_line() {
     let environment = Environment::new();
     let first = recording::demo().lines().next().unwrap().to_owned();
     environment.write("bad.jsonl", format!("{first}\n{{\"flow\": 7}}\n"));
@@ -395,7 +395,7 @@ fn warns_about_an_invalid_line() {
     ----- stdout -----
     08:00:00  shop/web-7d9f8b6c5-abcde -> shop/api-6f5d9c7d8-4tsvd 8080/TCP  ALLOWED  svc/api
     ----- stderr -----
-    warning: bad.jsonl:2: flow: invalid type: integer `7`, expected an object at column 10
+    not read: bad.jsonl: line 2: flow: invalid type: integer `7`, expected an object at column 10
     ");
     insta::assert_snapshot!(environment.run("flows --input-file bad.jsonl --strict"), @"
     exit 3
@@ -409,6 +409,6 @@ fn warns_about_an_invalid_line() {
     FROM                TO                    PORT       COUNT   LAST                   VERDICT
     shop/pods/app=web   shop/deployment/api   8080/TCP   1       2026-09-01T08:00:00Z   ALLOWED
     ----- stderr -----
-    warning: bad.jsonl:2: flow: invalid type: integer `7`, expected an object at column 10
+    not read: bad.jsonl: line 2: flow: invalid type: integer `7`, expected an object at column 10
     ");
 }

@@ -3,7 +3,7 @@
 use rstest::rstest;
 use serde_json::{Value, json};
 
-use crate::environment::{Environment, repository};
+use crate::environment::Environment;
 
 mod chart;
 
@@ -13,14 +13,18 @@ const FILE: &str = "deploy/shop.network-policies.yaml";
 /// A reason that would add a rule, or run in a template, unless it stays text.
 const REASON: &str = "ticket #7\n- {} {{ fail \"ran\" }} {{{ `x`\u{2028}---";
 
-/// The demo after the steps of the tutorial that come before its export.
+/// The demo's shop with policies for each workload. `web` may call its outside server.
 fn protected() -> Environment {
     Environment::shared((), || {
         let environment = Environment::of_demo();
-        let page = std::fs::read_to_string(repository().join("docs/tutorial.md")).unwrap();
-        let commands = page.lines().filter_map(|line| line.strip_prefix("$ kubectl netenf "));
-        for command in commands.take_while(|command| !command.starts_with("export")) {
-            environment.run(&format!("{command} --dir policies"));
+        for command in [
+            "learn --input-file flows.jsonl --cluster-state state.yaml",
+            "promote namespace/shop --scope workload",
+            "allow c7e1eb683",
+            "ack c439ee66b cc51c3553 --reason unwanted",
+            "promote namespace/shop --protect",
+        ] {
+            environment.run_ok(&format!("{command} --dir policies"));
         }
         environment
     })
@@ -131,6 +135,7 @@ fn more_of_the_same_traffic_changes_no_file() {
     environment
         .write("next.jsonl", environment.read("flows.jsonl").replace("2026-09-01", "2026-09-03"));
     environment.run_ok("learn --input-file next.jsonl --cluster-state state.yaml --dir policies");
+    environment.block_undecided("namespace/shop --dir policies");
     environment.run_ok(&format!("{COMPACT} --output-dir deploy"));
 
     assert_ne!(environment.files("policies"), policies);
@@ -138,9 +143,9 @@ fn more_of_the_same_traffic_changes_no_file() {
 }
 
 #[rstest]
-#[case::network_policy("network_policy", "--enforcer calico")]
-#[case::cilium("cilium", "--enforcer cilium")]
-#[case::application("application", "--enforcer calico --scope application")]
+#[case::network_policy("network_policy", "--enforcer calico --scope workload")]
+#[case::cilium("cilium", "--enforcer cilium --scope workload")]
+#[case::application("application", "--enforcer calico --direction egress")]
 fn derived_rules_name_their_settings(#[case] name: &str, #[case] flags: &str) {
     let text = Environment::new().run_ok(&format!("derive -f manifests --form compact {flags}"));
     insta::assert_snapshot!(format!("derived_{name}"), text);
@@ -153,6 +158,7 @@ fn a_boundary_is_one_policy_and_its_exceptions_do_not_repeat_it() {
     environment
         .run_ok("promote namespace/shop --scope namespace --direction ingress --dir policies");
     environment.run_ok("allow --from 192.0.2.7 --to deployment/web:8080 -n shop --dir policies");
+    environment.block_undecided("namespace/shop --dir policies");
 
     insta::assert_snapshot!(environment.run_ok(&format!("{COMPACT} --assume-protect")));
 }
@@ -173,7 +179,7 @@ fn principals_with_the_same_ports_share_a_rule() {
     let seen = json!([{"peer": peer, "port": 5432, "protocol": "TCP", "provenance": "observed"}]);
     write_policy(&environment, "statefulset-db-ingress", spec, &seen);
 
-    insta::assert_snapshot!(environment.run_ok("export --form compact --dir own"));
+    insta::assert_snapshot!(environment.run_ok("export --accept dns --dir own"));
 }
 
 /// An unknown enforcer gets a companion and an annotation, which is for one direction.
@@ -181,20 +187,20 @@ fn principals_with_the_same_ports_share_a_rule() {
 fn a_policy_with_an_annotation_for_node_agents_is_not_merged() {
     let environment = Environment::new();
     with_names(&environment);
-    insta::assert_snapshot!(environment.run_ok("export --form compact --dir own"));
+    insta::assert_snapshot!(environment.run_ok("export --accept dns --dir own"));
 }
 
 #[test]
 fn names_and_reasons_stay_text() {
     let environment = Environment::new();
     with_strange_texts(&environment);
-    insta::assert_snapshot!(environment.run_ok("export --form compact --dir own"));
+    insta::assert_snapshot!(environment.run_ok("export --accept dns --dir own"));
 }
 
 #[test]
 fn changing_from_the_native_form_lists_what_to_delete() {
     let environment = protected();
-    environment.run_ok("export namespace/shop --output-dir deploy --dir policies");
+    environment.run_ok("export --form native namespace/shop --output-dir deploy --dir policies");
 
     insta::assert_snapshot!(environment.run(&format!("{COMPACT} --output-dir deploy")));
     assert_eq!(
@@ -206,8 +212,8 @@ fn changing_from_the_native_form_lists_what_to_delete() {
 #[test]
 fn derived_objects_in_the_cluster_are_listed_unless_their_names_stay() {
     let environment = Environment::new();
-    let derive = "derive -f manifests --enforcer calico --default-deny ingress";
-    environment.write("applied.yaml", environment.run_ok(derive));
+    let derive = "derive -f manifests --enforcer calico --scope workload --direction ingress";
+    environment.write("applied.yaml", environment.run_ok(&format!("{derive} --form native")));
 
     let run = environment.run(&format!("{derive} --form compact --cluster-state applied.yaml"));
     assert_eq!(
@@ -240,16 +246,16 @@ fn the_export_of_one_direction_does_not_replace_the_other() {
 }
 
 #[test]
-fn a_policy_in_the_cluster_is_not_replaced_silently() {
+fn only_a_policy_of_the_user_in_the_cluster_keeps_its_name() {
     let environment = protected();
     environment.write("own.yaml", Environment::of_whole_demo().read("deploy/api.yaml"));
     environment.write("exported.yaml", environment.run_ok(COMPACT));
-    let warns = |file: &str| {
-        let run = environment.run(&format!("{COMPACT} -f state.yaml -f {file}"));
-        run.stderr.contains("warning: applying the export replaces NetworkPolicy shop/api;")
+    let name_beside = |file: &str| {
+        let text = environment.run_ok(&format!("{COMPACT} --accept open -f state.yaml -f {file}"));
+        documents(&text)[0]["metadata"]["name"].clone()
     };
 
-    assert_eq!([warns("own.yaml"), warns("exported.yaml")], [true, false]);
+    assert_eq!(["own.yaml", "exported.yaml"].map(name_beside), ["api-deployment", "api"]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ mod portable;
 mod prune;
 
 const STAGING: &str = "--dir policies --cluster-state staging.yaml";
-const PROTECT: &str = "promote --protect --min-window 0s --quiet-period 0s";
+const PROTECT: &str = "promote --protect --accept monitor,unseen --min-window 0s --quiet-period 0s";
 
 fn learned() -> Environment {
     Environment::shared((), || {

@@ -101,11 +101,13 @@ fn a_removed_flag_is_a_usage_error_and_changes_nothing() {
         ("derive -f state.yaml", "--order-for flux"),
         ("status", "--check"),
         ("check --all", "--dry-run"),
+        ("derive -f state.yaml", "--against policies"),
+        ("diff", "--against-traffic"),
         ("diff", "-f policies"),
         ("diff", "--filename state.yaml"),
         ("diff", "--output md"),
         ("audit -f state.yaml", "--output md"),
-        ("export --output-dir out", "--filename state.yaml"),
+        ("export --form native --output-dir out", "--filename state.yaml"),
         ("prune --all", "--filename state.yaml"),
         ("get -o tree", "--client deployment/web"),
         ("flows", "--watch"),
@@ -125,8 +127,8 @@ fn a_removed_flag_is_a_usage_error_and_changes_nothing() {
 #[test]
 fn the_check_for_new_rules_is_accepted_by_the_name_in_its_hint() {
     let environment = Environment::with_proposals();
-    let protect = "promote deploy/api -n shop --protect --quiet-period 9d --dry-run --dir policies";
+    let protect = "promote deploy/api -n shop --protect --accept monitor --quiet-period 9d --dry-run --dir policies";
     let failed = environment.run(protect);
-    assert!(failed.code == 1 && failed.stdout.contains("--accept new-rules"), "{failed}");
+    assert!(failed.code == 1 && failed.stderr.contains("--accept new-rules"), "{failed}");
     environment.run_ok(&format!("{protect} --accept new-rules"));
 }

@@ -6,7 +6,8 @@ fn keeps_a_revision_of_every_change() {
     let promote = ["promote", "statefulset/db", "-n", "shop", "--dir", "policies"];
     let mut command = environment.command(&promote);
     environment.run_command(command.env("USER", "ann"), b"");
-    let mut command = environment.command(&["demote", "statefulset/db", "--dir", "policies"]);
+    let mut command =
+        environment.command(&["demote", "--to=proposal", "statefulset/db", "--dir", "policies"]);
     environment.run_command(command.env("USER", "ann").env("NETENF_AUTHOR", "bot"), b"");
     insta::assert_snapshot!(environment.run("history statefulset/db -n shop --dir policies"), @"
     exit 0
@@ -117,7 +118,7 @@ fn rollback_needs_one_object_and_an_existing_revision() {
 fn rollback_never_returns_to_protect() {
     let environment = Environment::with_proposals();
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
     environment.run_ok("demote statefulset/db -n shop --dir policies");
     insta::assert_snapshot!(environment.run("rollback statefulset/db -n shop --dir policies"), @"
     exit 0
@@ -133,7 +134,7 @@ fn rollback_never_returns_to_protect() {
 fn rollback_from_protect_reports_that_nothing_is_blocked() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote statefulset/prometheus -n monitoring --dir policies");
-    environment.run_ok("promote statefulset/prometheus -n monitoring --protect --dir policies");
+    environment.run_ok("promote statefulset/prometheus -n monitoring --protect --accept future-targets --dir policies");
     let name = "statefulset-prometheus-egress -n monitoring --dir policies";
     let dry = environment.run(&format!("rollback {name} --dry-run"));
     assert!(dry.stderr.contains("nothing would be blocked by this policy any more"), "{dry}");
@@ -149,7 +150,8 @@ fn rollback_of_a_protecting_policy_reports_what_is_now_denied() {
     let environment = Environment::with_proposals();
     let id = environment.uncovered_id("deployment-web-egress", "External");
     let web = "deployment-web-egress -n shop --dir policies";
-    environment.run_ok(&format!("promote {web} --protect --deny-uncovered all"));
+    environment
+        .run_ok(&format!("promote {web} --protect --accept monitor,unseen --deny-uncovered all"));
     environment.run_ok(&format!("allow {id} --any --dir policies"));
     let run = environment.run(&format!("rollback {web} --dry-run"));
     let rules = "rules removed from shop/deployment-web-egress: to 0.0.0.0/0";

@@ -126,7 +126,7 @@ fn a_denial_with_an_unknown_verdict_gets_no_policy() {
 fn preflight(policies: &str) -> String {
     let environment = Environment::with_proposals();
     environment.write("policies.yaml", policies);
-    let promote = "promote deployment-api-ingress -n shop --dir policies --protect --dry-run --accept window,new-rules";
+    let promote = "promote deployment-api-ingress -n shop --dir policies --protect --dry-run --accept window,new-rules,monitor";
     let run = environment.run(&format!(
         "{promote} --deny-uncovered all --cluster-state state.yaml --cluster-state policies.yaml"
     ));
@@ -168,24 +168,22 @@ const API_PODS: &str = "selector: {matchLabels: {app: api}}";
 const API_SERVICE: &str = "targetRefs: [{kind: Service, name: api}]";
 
 #[rstest]
-#[case::allowed(AMBIENT, &[(API_PODS, "default")], 0, "0 declared connections blocked")]
-#[case::blocked(AMBIENT, &[(API_PODS, "other")], 1, "blocked     shop/deployment/web -> shop/deployment/api")]
-#[case::without_the_namespace("", &[(API_PODS, "default")], 3, "its Namespace is not among the objects")]
-#[case::through_a_waypoint(&with_waypoint(), &[(API_PODS, "proxy"), (API_SERVICE, "default")], 0, "0 declared connections blocked")]
-#[case::blocked_by_a_waypoint(&with_waypoint(), &[(API_SERVICE, "other")], 1, "1 declared connection blocked")]
-#[case::the_waypoint_is_blocked(&with_waypoint(), &[(API_PODS, "default")], 1, "1 declared connection blocked")]
-fn derive_compares_with_the_policies_of_istio(
+#[case::allowed(AMBIENT, &[(API_PODS, "default")], false)]
+#[case::blocked(AMBIENT, &[(API_PODS, "other")], true)]
+#[case::through_a_waypoint(&with_waypoint(), &[(API_PODS, "proxy"), (API_SERVICE, "default")], false)]
+#[case::blocked_by_a_waypoint(&with_waypoint(), &[(API_SERVICE, "other")], true)]
+#[case::the_waypoint_is_blocked(&with_waypoint(), &[(API_PODS, "default")], true)]
+fn the_audit_compares_declared_calls_with_the_policies_of_istio(
     #[case] namespace: &str,
     #[case] policies: &[(&str, &str)],
-    #[case] code: i32,
-    #[case] text: &str,
+    #[case] is_denied: bool,
 ) {
     let environment = Environment::new();
     environment.write("manifests/namespace.yaml", namespace);
     let policies = policies.iter().map(|(target, account)| allowing(target, account));
     environment.write("policies.yaml", policies.collect::<String>());
-    let run = environment.run("derive -f manifests --against policies.yaml --fail-on blocked");
-    assert!(run.code == code && run.to_string().contains(text), "{run}");
+    let audit = environment.run_ok("audit -f manifests -f policies.yaml --all");
+    assert_eq!(audit.contains("denied-connection"), is_denied, "{audit}");
 }
 
 fn with_waypoint() -> String {
@@ -197,7 +195,7 @@ fn with_waypoint() -> String {
 #[case::account(
     "egress: [{toEndpoints: [{matchLabels: {io.cilium.k8s.policy.serviceaccount: default}}]}]"
 )]
-fn derive_knows_the_services_and_accounts_of_the_manifests(#[case] rules: &str) {
+fn the_audit_knows_the_services_and_accounts_of_the_manifests(#[case] rules: &str) {
     let environment = Environment::new();
     let dns = "{toPorts: [{ports: [{port: '53'}]}]}";
     let rules = rules.replace("egress: [", &format!("egress: [{dns}, "));
@@ -205,7 +203,8 @@ fn derive_knows_the_services_and_accounts_of_the_manifests(#[case] rules: &str) 
         "policies.yaml",
         format!("{{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {{name: web, namespace: shop}}, spec: {{endpointSelector: {{matchLabels: {{app: web}}}}, {rules}}}}}"),
     );
-    environment.run_ok("derive -f manifests --against policies.yaml --fail-on blocked");
+    let audit = environment.run_ok("audit -f manifests -f policies.yaml --all");
+    assert!(!audit.contains("denied-connection"), "{audit}");
 }
 
 #[test]

@@ -210,7 +210,7 @@ fn learning_again_adds_counts_until_fresh() {
     389 flows received: 236 learned, 15 uncovered, 138 skipped, 0 violating, 0 errors; 0 lost by the source
     skipped: replies (130), from the pod's own node (7), denied by a policy (1)
     6 proposals, 3 uncovered connections
-    warning: flows from 2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z were learned before; if these are the same, they are counted twice (--fresh starts over)
+    flows from 2026-09-01T08:00:00Z to 2026-09-02T09:21:05Z were learned before; if these are the same, they are counted twice (--fresh starts over)
     seen, but without a proposal: shop/cronjob/report
     hint: --subjects all also creates proposals for these kinds: CronJob
     ");
@@ -502,10 +502,9 @@ fn reports_missing_owners_with_the_command_to_get_them() {
     environment.write("part.yaml", kept.collect::<Vec<_>>().join("\n- apiVersion"));
     let run =
         environment.run("learn --input-file flows.jsonl --cluster-state part.yaml --dir policies");
-    let warning =
-        run.stderr.lines().skip_while(|line| !line.starts_with("warning")).collect::<Vec<_>>();
-    insta::assert_snapshot!(warning.join("\n"), @"
-    warning: --cluster-state lacks the owners of some pods, so their workloads are unknown: ReplicaSet
+    let lines = run.stderr.lines().skip_while(|line| !line.starts_with("--cluster-state lacks"));
+    insta::assert_snapshot!(lines.collect::<Vec<_>>().join("\n"), @"
+    --cluster-state lacks the owners of some pods, so their workloads are unknown: ReplicaSet
     hint: get all objects that learning uses:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
     ");

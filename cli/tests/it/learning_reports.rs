@@ -62,14 +62,13 @@ fn the_pod_identity_agent_is_on_the_node() {
     let id = environment.uncovered_id("deployment-web-egress", "Node");
     let by_address = format!("allow {id} --addresses -A");
     assert_output(&environment, &by_address, &["does not match nodes by address"]);
-    let protect = "promote --all -A --protect --dry-run --cluster-state pod-identity.yaml \
+    let protect = "promote --all -A --protect --accept monitor --dry-run --cluster-state pod-identity.yaml \
                    --min-window 0s --quiet-period 0s";
-    assert_output(&environment, protect, &["exit 1", "recorded connections that would be denied"]);
+    assert_output(&environment, protect, &["exit 1", "node/169.254.170.23 80/TCP: seen 1 time"]);
 
     assert_output(&environment, "rollback deployment-web-egress -n shop", &["exit 0"]);
     assert_output(&environment, &format!("allow {id} -A"), &["exit 0"]);
-    let preflight = assert_output(&environment, protect, &["PREFLIGHT"]);
-    assert!(!preflight.contains("would be denied"), "{preflight}");
+    assert_output(&environment, protect, &["exit 0"]);
 }
 
 #[test]

@@ -147,8 +147,8 @@ fn flows_that_no_rule_can_express_prevent_protecting() {
     environment.run_ok(learn);
     assert_eq!(reasons(), "External 8, Ambiguous 2, Unanswered 1, Protocol 2");
     let run = environment
-        .run("promote deployment/web -n shop --direction egress --protect --dir policies");
-    assert!(run.code == 1 && run.stdout.contains("uncovered: 4"), "{run}");
+        .run("promote deployment/web -n shop --direction egress --protect --accept monitor,unseen --dir policies");
+    assert!(run.code == 1 && run.stderr.contains("4 undecided connections"), "{run}");
 }
 
 #[test]

@@ -113,9 +113,9 @@ fn the_rule_and_the_command_of_a_violation_allow_it() {
 #[test]
 fn a_denial_and_an_undecided_rule_have_their_own_states() {
     let environment = Environment::with_proposals();
-    let accepted = "--deny-uncovered all --skip-monitor --yes --dir policies";
+    let accepted = "--deny-uncovered all --yes --dir policies";
     environment
-        .run_ok(&format!("promote deployment/web -n shop --direction egress --protect {accepted}"));
+        .run_ok(&format!("promote deployment/web -n shop --direction egress --protect --accept monitor,unseen {accepted}"));
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
     environment.write(
         "policy.yaml",

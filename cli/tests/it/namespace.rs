@@ -32,7 +32,7 @@ mod several;
 mod shared_policies;
 mod successors;
 
-const MONITOR: &str = "promote namespace/shop --dir policies";
+const MONITOR: &str = "promote namespace/shop --scope workload --dir policies";
 const PROTECT: &str = "promote namespace/shop --protect --dir policies";
 
 /// The demo's shop in monitor mode.
@@ -181,7 +181,7 @@ fn closes_both_directions_of_every_workload_after_a_decision_for_each_connection
     ] {
         assert_eq!(is_allowed(&environment, from, to), expected, "{from} -> {to}");
     }
-    let exported = environment.run_ok("export namespace/shop --dir policies");
+    let exported = environment.run_ok("export --form native namespace/shop --dir policies");
     assert_eq!(exported.matches("\nkind: NetworkPolicy").count(), 12);
     assert!(!exported.contains("Prune=false"));
 }
@@ -229,7 +229,7 @@ fn a_blocked_scan_hides_no_other_drop() {
 fn repeating_a_step_changes_nothing() {
     let environment = monitored();
     let before = environment.files("policies");
-    assert_eq!(environment.run_ok(MONITOR), "");
+    assert!(!environment.run_ok(MONITOR).contains("promoted"));
     assert_eq!(environment.files("policies"), before);
 }
 
@@ -323,15 +323,17 @@ fn a_scan_is_one_row() {
 #[rstest]
 #[case::no_namespace("promote namespace/none", 1, "no workload of namespace none is known")]
 #[case::dns("promote namespace/kube-system", 1, "is not closed as a whole")]
-#[case::recheck("promote namespace/shop --protect --recheck", 2, "is for single policies")]
-#[case::with_workload("promote namespace/shop deploy/web", 2, "give it alone")]
-#[case::one_direction("demote namespace/shop --direction egress", 2, "--all -n shop --direction")]
+#[case::with_workload("promote namespace/shop deploy/web", 2, "name only namespaces")]
+#[case::one_direction(
+    "demote namespace/shop --direction egress",
+    2,
+    "--all -n NAMESPACE --direction"
+)]
 #[case::unmonitored(
     "promote namespace/monitoring --protect",
     1,
     "promote namespace/monitoring --dir policies first"
 )]
-#[case::partial("promote namespace/shop --protect --skip-failed", 2, "is for single policies")]
 #[case::dns_proxy("promote namespace/shop --dns-proxy", 2, "needs the agent")]
 #[case::not_a_namespace("promote deploy/web -n shop --dns-proxy", 2, "is for a whole namespace")]
 #[case::unknown_id("allow c0000000", 1, "no connection has the id")]
@@ -395,7 +397,7 @@ fn an_allowed_connection_is_not_reported_as_kept_blocked(
 #[case::node_port("cilium", "scraper -> nodeport/shop/web", "allow the port at every address:")]
 #[case::caller_in_the_mesh("istio", "deployment/api -> shop/statefulset/db 5432", "allow it:")]
 fn a_row_says_how_wide_its_rule_is(#[case] network: &str, #[case] row: &str, #[case] advice: &str) {
-    let printed = monitored_network(network).run(PROTECT).stdout;
+    let printed = monitored_network(network).run(PROTECT).stderr;
     let next = printed.lines().skip_while(|line| !line.contains(row)).nth(1);
     assert!(next.is_some_and(|line| line.contains(advice)), "{printed}");
 }
@@ -418,9 +420,8 @@ fn resuming_counts_each_undecided_connection_once() {
     learn_calls_of_db(&environment, 7000..7002);
     let run = environment.run("promote namespace/shop --resume --dir policies");
     let counts: Vec<_> = run.stderr.lines().filter(|line| line.contains("undecided")).collect();
-    assert!(matches!(counts[..], [line] if line.contains("denies 2 undecided")), "{run}");
-    assert!(environment.run_ok("violations -A --dir policies").contains("7001"));
-    assert!(run.stderr.contains("kubectl netenf violations -A --dir policies lists them"), "{run}");
+    assert!(matches!(counts[..], [line] if line.ends_with(": 2 undecided connections")), "{run}");
+    assert_eq!((run.code, run.stderr.matches("7001/TCP").count()), (1, 1), "{run}");
 }
 
 #[test]
@@ -433,7 +434,7 @@ fn the_port_of_a_service_is_refused_for_that_of_its_pods() {
 #[test]
 fn one_command_restarts_all_pods_whose_connections_are_older_than_the_flows() {
     let environment = monitored_network("cilium");
-    let printed = environment.run(PROTECT).stdout;
+    let printed = environment.run(PROTECT).stderr;
     assert_eq!(printed.matches("kubectl rollout restart").count(), 1, "{printed}");
     assert!(printed.contains("deployment/worker statefulset/db -n shop"), "{printed}");
 }

@@ -19,8 +19,9 @@ fn with_wrong_inputs() -> Environment {
         environment.write("typo.yaml", "deny: [{from: namespace/shpo, to: shop/deploy/api}]");
         environment
             .write("right.yaml", "allow: [{from: namespace/shop, to: 'shop/deploy/api:8080'}]");
-        environment
-            .run_ok("export --dir policies --form wnp --assume-protect --output-dir unlearned");
+        environment.block_undecided("--all -A --dir policies");
+        let export = "export --dir policies --form wnp --assume-protect --accept future-targets";
+        environment.run_ok(&format!("{export} --output-dir unlearned"));
         environment
     })
 }
@@ -37,16 +38,10 @@ fn with_wrong_inputs() -> Environment {
 )]
 #[case::all_cases("check --all -f state.yaml", "state", "settings", 3)]
 #[case::expectation("check --expect right.yaml -f state.yaml", "right", "typo", 1)]
-#[case::derive_without_workloads(AGAINST, "manifests", "settings.yaml", 3)]
-#[case::derive_against_another_namespace(AGAINST, "deploy", "deny.yaml", 3)]
-#[case::derive_against_proposals(AGAINST, "deploy", "policies", 3)]
 #[case::diff_of_a_namespace("diff -n shop --dir unlearned", "shop", "shpo", 3)]
 #[case::diff_by_labels("diff -l app=db --dir unlearned", "db", "none", 3)]
 #[case::diff_of_manifests("diff --base policies --dir policies", "policies", "deploy", 3)]
 #[case::diff_of_empty_folders("diff --base policies --dir policies", "policies", "empty", 3)]
-#[case::traffic_of_a_namespace(TRAFFIC, "monitoring", "shpo", 3)]
-#[case::no_traffic(TRAFFIC, "policies", "unlearned", 3)]
-#[case::traffic_with_a_file(TRAFFIC, "--dir", "-f deny.yaml --dir", 2)]
 #[case::connectivity(
     "diff --connectivity --base policies --dir policies -n shop",
     "shop",
@@ -91,13 +86,11 @@ fn a_check_fails_without_anything_to_compare(
     assert_eq!(run.stderr.contains("nothing was checked"), code == 3, "{run}");
 }
 
-const AGAINST: &str = "derive -f manifests --against deploy --fail-on blocked";
-const TRAFFIC: &str = "diff --against-traffic -n monitoring --dir policies";
 const DRAFT: &str =
     "diff --draft deny.yaml --fail-on breaks -n kube-system --cluster-state state.yaml";
-const EXPORT: &str = "export -n shop --assume-protect --dir policies --portable -f state.yaml";
-const PREFLIGHT: &str =
-    "promote -l app=db -n shop --protect --deny-uncovered all --dry-run --dir policies";
+const EXPORT: &str =
+    "export --form native -n shop --assume-protect --dir policies --portable -f state.yaml";
+const PREFLIGHT: &str = "promote -l app=db -n shop --protect --accept monitor --deny-uncovered all --dry-run --dir policies";
 
 /// Two copies of the demo's manifests and of its hand-written policy, in `main` and `pr`.
 fn with_two_versions() -> Environment {

@@ -146,7 +146,7 @@ fn the_pods_of_any_kind_can_be_protected() {
     let target = json!({"kind": "Pod", "ownerKind": "Widget", "name": "x"});
     assert_eq!(proposal(&environment, "widget/x")["spec"]["targetRef"], target);
     environment.run_ok(
-        "promote widget/x -n shop --protect --accept window,new-rules,dns,enforcer --cluster-state objects.json --dir policies",
+        "promote widget/x -n shop --protect --accept window,new-rules,dns,enforcer,monitor,unseen --cluster-state objects.json --dir policies",
     );
     let check =
         "check --from shop/widget/x --cluster-state objects.json --dir policies --to shop/sts/db";
@@ -173,7 +173,7 @@ fn pods_with_linkerd_get_the_ports_of_its_proxy_and_control_plane() {
     let pods = ["Pod/web-1<Deployment/web app=web", "Pod/db-0<StatefulSet/db app=db"].map(meshed);
     let environment =
         environment(&["Deployment/web app=web", &pods[0], &pods[1]], &["web-1 app=web"], "app=db");
-    let protect = "promote deploy/web -n shop --protect --dry-run --accept window,new-rules,dns,enforcer \
+    let protect = "promote deploy/web -n shop --protect --dry-run --accept window,new-rules,dns,enforcer,monitor \
                    --cluster-state objects.json --dir policies";
     environment.run_ok(LEARN);
     let rules = proposal(&environment, "deploy/web")["status"]["rules"].take();

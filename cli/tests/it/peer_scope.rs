@@ -22,7 +22,7 @@ fn rules_allow_the_namespace_of_a_peer_on_the_seen_ports() {
     environment.run_ok(LEARN);
     assert_eq!(tree(), first, "narrower rules are not added");
 
-    environment.run_ok("promote shop/deploy/api --protect --accept window --cluster-state state.yaml --dir policies");
+    environment.run_ok("promote shop/deploy/api --protect --accept window,monitor,unseen --cluster-state state.yaml --dir policies");
     for (port, code) in [(8080, 0), (8081, 1)] {
         let check = format!("check --from sts/db --to deploy/api:{port} -n shop --dir policies");
         assert_eq!(environment.run(&check).code, code, "{port}");

@@ -42,7 +42,7 @@ fn learn(file: &str, edit: impl Fn(String) -> String) -> Environment {
 
 fn preflight(environment: &Environment) -> String {
     environment.run_ok("promote --all -A --dir learned");
-    let flags = "--protect --dry-run --min-window 0s --quiet-period 0s";
+    let flags = "--protect --dry-run --all-checks --min-window 0s --quiet-period 0s";
     environment.run(&format!("promote --all -A {flags} {STATE}")).to_string()
 }
 
@@ -185,9 +185,9 @@ fn each_truncated_file_is_named_once(#[values("", "no,row,of,this,table\n")] bad
     let output = environment
         .run(&format!("learn --input-file log --input-file one.gz --input-file two.gz {STATE}"))
         .to_string();
-    let warnings = files
-        .map(|file| output.matches(&format!("{file}:1: the compressed data is cut off")).count());
-    assert_eq!(warnings, [1, 1], "{output}");
+    let mentions = files
+        .map(|file| output.matches(&format!("{file}: the compressed data is cut off")).count());
+    assert_eq!(mentions, [1, 1], "{output}");
 }
 
 /// A line in which `db` sends a packet from its own port to `port` of `api`.

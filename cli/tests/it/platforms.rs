@@ -56,7 +56,7 @@ impl Platform {
     }
 
     fn protect(&self) -> Run {
-        self.run("promote --all -A --dir learned --protect --min-window 0s --quiet-period 0s")
+        self.run("promote --all -A --dir learned --protect --accept monitor,unseen --min-window 0s --quiet-period 0s")
     }
 }
 
@@ -154,9 +154,12 @@ fn derived_policies_work_there(
     platform
         .environment
         .write("app.yaml", platform.environment.read("app.yaml").replace("image: web,", declared));
-    platform
-        .environment
-        .write("derived.yaml", platform.run_ok(&format!("derive -f app.yaml --scope {scope}")));
+    platform.environment.write(
+        "derived.yaml",
+        platform.run_ok(&format!(
+            "derive -f app.yaml --scope {scope} --direction egress --accept uncovered"
+        )),
+    );
     platform.expect(&format!("{connection} -f derived.yaml"), "allowed");
     platform.expect("deploy/api 192.0.2.1:443 -f derived.yaml", "denied");
 }
@@ -189,14 +192,8 @@ fn nothing_counts_as_protected_without_an_enforcer(
 
 #[track_caller]
 fn assert_fails(run: &Run, check: &str) {
-    assert!(
-        run.code == 1
-            && run
-                .stdout
-                .lines()
-                .any(|line| line.contains(check) && line.to_lowercase().contains("fail")),
-        "{run}"
-    );
+    let failures = run.stderr.split_once("Checks that fail:").unwrap_or_default().1;
+    assert!(run.code == 1 && failures.contains(check), "{run}");
 }
 
 #[rstest]
@@ -243,7 +240,7 @@ fn the_router_of_openshift_is_a_node_and_is_allowed_by_a_namespace() {
     assert_eq!(run.code, 0, "{run}");
     platform
         .expect("openshift-ingress/deploy/router-default deploy/web:8080 --dir learned", "allowed");
-    let export = platform.run_ok("export --dir learned --assume-protect");
+    let export = platform.run_ok("export --form native --dir learned --assume-protect");
     assert!(
         export.contains("openshift-host-network") && !export.contains("10.244.2.2"),
         "{export}"
@@ -268,7 +265,7 @@ fn calls_get_the_rule_that_the_platform_needs(
     let platform = Platform::new(files);
     platform.learn_calls(1, calls, flags);
     let run = platform.protect();
-    let export = platform.run_ok("export --dir learned").replace('"', "");
+    let export = platform.run_ok("export --form native --dir learned").replace('"', "");
     assert!(export.contains(rule) && !export.contains("15020"), "{run}{export}");
 }
 
@@ -293,7 +290,7 @@ fn an_allowed_violation_whose_service_stays_closed_fails_the_preflight() {
     platform.environment.forget_objects("learned");
     platform.environment.run_ok("allow vc8e08a24 --dir learned");
     let run = platform.protect();
-    assert!(run.code == 1 && run.stdout.contains("behind the Service shop/api"), "{run}");
+    assert!(run.code == 1 && run.stderr.contains("behind the Service shop/api"), "{run}");
 }
 
 #[test]
@@ -330,7 +327,8 @@ fn names_are_written_in_the_kind_of_the_platform(
             .replace("domainName: pay.example.com", "domainName: '*.example.com'"),
     );
     // The folder remembers the kind.
-    let export = environment.run_ok("export deployment-web-egress -n shop --dir learned");
+    let export =
+        environment.run_ok("export --form native deployment-web-egress -n shop --dir learned");
     let kinds: Vec<_> = export.lines().filter_map(|line| line.strip_prefix("kind: ")).collect();
     assert_eq!(kinds, ["NetworkPolicy", kind]);
     environment.write("export.yaml", export);
@@ -366,7 +364,9 @@ fn a_resolver_counts_for_all_recordings(
 fn nothing_is_suspended_where_pods_without_a_policy_are_denied() {
     let platform = Platform::new("eks-strict");
     platform.learn("flows/node.jsonl");
-    platform.protect();
+    let protect = platform
+        .run("promote --all -A --dir learned --protect --accept monitor,blocked,window,new-rules");
+    assert_eq!(protect.code, 0, "{protect}");
     let run = platform.run("demote --suspend --all -A --dir learned");
     assert!(run.code == 1 && run.stdout.is_empty() && run.stderr.contains("strict-mode"), "{run}");
 }

@@ -3,8 +3,7 @@
 
 use crate::environment::{Environment, Run};
 
-const PROTECT: &str =
-    "promote --all --protect --dry-run --min-window 0s --quiet-period 0s --dir policies";
+const PROTECT: &str = "promote --all --protect --accept monitor,unseen --dry-run --min-window 0s --quiet-period 0s --dir policies";
 
 /// A folder in which all that was learned from a recording monitors.
 fn monitoring(recording: &str, state: &str) -> Environment {
@@ -24,7 +23,7 @@ fn preflight(environment: &Environment, flags: &str) -> Run {
 
 /// Adds the rules of the first hint that has some to the spec of a policy.
 fn follow_hint(environment: &Environment, run: &Run, policy: &str) {
-    let (_, hint) = run.stdout.split_once("hint: add to spec.kubernetes.").unwrap();
+    let (_, hint) = run.stderr.split_once("add to spec.kubernetes.").unwrap();
     let (direction, rules) = hint.split_once(" of the policy: ").unwrap();
     let rules = format!("[{}]", rules.split_once("; or accept").unwrap().0);
     let file = environment.files("policies/shop").into_keys().find(|name| name.starts_with(policy));
@@ -42,15 +41,13 @@ fn a_rule_must_cover_the_current_addresses_of_the_api_server() {
     let run = preflight(&environment, "api-moved-next.yaml");
     insta::assert_snapshot!(run, @r#"
     exit 1
-    ----- stdout -----
-    PREFLIGHT  pass      6 of 7 checks; --all-checks lists them
-    PREFLIGHT  FAIL      current endpoints that would be denied: 1
-      in deployment-operator-egress
-      - shop/deployment/operator -> apiserver 443/TCP, at its current addresses
-      hint: add to spec.kubernetes.egress of the policy: {"ports":[{"port":443,"protocol":"TCP"}],"to":[{"ipBlock":{"cidr":"10.0.101.203/32"}},{"ipBlock":{"cidr":"10.0.102.9/32"}}]}; or accept with --accept endpoints
     ----- stderr -----
-    error: not promoted: 1 check failed (deployment-operator-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    Checks that fail:
+      current endpoints that would be denied: 1 (deployment-operator-egress)
+        - shop/deployment/operator -> apiserver 443/TCP, at its current addresses
+        add to spec.kubernetes.egress of the policy: {"ports":[{"port":443,"protocol":"TCP"}],"to":[{"ipBlock":{"cidr":"10.0.101.203/32"}},{"ipBlock":{"cidr":"10.0.102.9/32"}}]}; or accept with --accept endpoints
+    error: nothing was promoted in namespace shop: 1 failed check (endpoints)
+    hint: follow the steps above, and repeat the command
     "#);
     assert_eq!(preflight(&environment, "api-moved-next.yaml --accept endpoints").code, 0);
     follow_hint(&environment, &run, "deployment-operator-egress");
@@ -61,27 +58,22 @@ fn a_rule_must_cover_the_current_addresses_of_the_api_server() {
 fn a_cron_job_that_did_not_run_is_named_with_what_it_declares() {
     let environment = monitoring("weekly", "weekly");
     let run = preflight(&environment, "weekly.yaml");
-    insta::assert_snapshot!(run, @r#"
+    insta::assert_snapshot!(run, @"
     exit 1
-    ----- stdout -----
-    PREFLIGHT  pass      11 of 13 checks; --all-checks lists them
-    PREFLIGHT  warn      possible clients that were not seen: 1
-      in statefulset-db-ingress
-      - shop/cronjob/backup did not run in the window, or made no connection
-      hint: if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen
-    PREFLIGHT  FAIL      declared connections that would be denied: 1
-      in statefulset-db-ingress
-      - shop/cronjob/backup -> shop/statefulset/db 5432/TCP, declared in DATABASE_URL of cronjob/backup
-      hint: add to spec.kubernetes.ingress of the policy: {"from":[{"namespaceSelector":{"matchLabels":{"kubernetes.io/metadata.name":"shop"}},"podSelector":{"matchLabels":{"app":"backup"}}}],"ports":[{"port":5432,"protocol":"TCP"}]}; or accept with --accept declared
     ----- stderr -----
-    error: not promoted: 1 check failed (statefulset-db-ingress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
-    "#);
-    let accepted = preflight(&environment, "weekly.yaml --accept declared,unseen");
-    assert!(!accepted.stdout.contains("warn"), "{accepted}");
-    follow_hint(&environment, &run, "statefulset-db-ingress");
+    these stay open in at least one direction: shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
+    Connections that would be blocked, and that nobody has decided:
+      cf332d79b  shop/cronjob/backup -> shop/statefulset/db 5432/TCP: not seen yet; declared in DATABASE_URL of cronjob/backup
+        allow it: kubectl netenf allow cf332d79b --cluster-state weekly.yaml -A --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted --cluster-state weekly.yaml -A --dir policies
+    error: nothing was promoted in namespace shop: 1 undecided connection
+    hint: follow the steps above, and repeat the command
+    ");
+    assert_eq!(preflight(&environment, "weekly.yaml --accept declared").code, 1);
+    environment.run_ok("allow cf332d79b --dir policies");
     let run = preflight(&environment, "weekly.yaml");
-    assert!(!run.stdout.contains("backup"), "{run}");
+    assert!(run.code == 0, "{run}");
 }
 
 #[test]
@@ -96,21 +88,20 @@ fn declarations_are_read_from_standard_input_too() {
 fn a_policy_that_leaves_the_workload_open_is_named() {
     let environment = monitoring("weekly", "chart-policy");
     insta::assert_snapshot!(preflight(&environment, "chart-policy.yaml"), @"
-    exit 0
-    ----- stdout -----
-    PREFLIGHT  pass      11 of 12 checks; --all-checks lists them
-    PREFLIGHT  warn      other policies that allow more for its pods: 1
-      in statefulset-db-ingress
-      - NetworkPolicy shop/db-chart allows 5432/TCP from addresses outside the cluster; it isolates the pods already, so protecting denies nothing more
-      hint: narrow or delete them after the promotion, or accept with --accept open
-    policy shop/deployment-web-egress promoted (protect) (dry run)
-    policy shop/statefulset-db-ingress promoted (protect) (dry run)
+    exit 1
+    ----- stderr -----
+    Checks that fail:
+      other policies that allow more for its pods: 1 (statefulset-db-ingress)
+        - NetworkPolicy shop/db-chart allows 5432/TCP from addresses outside the cluster; it isolates the pods already, so protecting denies nothing more
+        narrow or delete them, or accept with --accept open
+    error: nothing was promoted in namespace shop: 1 failed check (open)
+    hint: follow the steps above, and repeat the command
     ");
     let closed =
         environment.read("chart-policy.yaml").replace("ingress: [{ports: [{port: 5432}]}], ", "");
     environment.write("closed.yaml", closed);
     let run = preflight(&environment, "closed.yaml");
-    assert!(!run.stdout.contains("db-chart"), "{run}");
+    assert!(!run.stderr.contains("db-chart"), "{run}");
 }
 
 #[test]
@@ -140,9 +131,10 @@ fn an_egress_policy_must_let_the_sidecar_start(#[case] label: &str, #[case] serv
         .read("weekly.yaml")
         .replace("labels: {app: web,", &format!("labels: {{app: web, {label},"));
     environment.write("meshed.yaml", meshed);
+    environment.block_undecided("--all --cluster-state meshed.yaml --dir policies");
     let run = preflight(&environment, "meshed.yaml --accept declared");
     assert!(
-        run.code == 1 && run.stdout.contains(&format!("shop/deployment/web -> {server}")),
+        run.code == 1 && run.stderr.contains(&format!("shop/deployment/web -> {server}")),
         "{run}"
     );
     follow_hint(&environment, &run, "deployment-web-egress");
@@ -168,10 +160,10 @@ fn a_rule_that_selects_no_pod_any_more_is_named(
     environment
         .write("new.yaml", state.replace("app: web", new).replace("name: web", "name: next"));
     environment.run_ok("learn --input-file weekly.jsonl --cluster-state old.yaml --dir policies");
-    let run = preflight(&environment, "new.yaml");
+    let run = preflight(&environment, "new.yaml --all-checks");
     let labels = old.replace(": ", "=").replace(' ', "");
     let expected = format!("- a rule selects no pod with {labels} in shop{ending}\n");
-    assert!(run.stdout.contains(&expected), "{run}");
+    assert!(run.stderr.contains(&expected), "{run}");
 }
 
 #[test]
@@ -186,10 +178,10 @@ fn connections_of_unknown_pods_are_named() {
     environment.write("state.yaml", format!("{}\n---\n{node}\n", environment.read("state.yaml")));
     environment.run_ok("learn --input-file node.jsonl --cluster-state state.yaml --dir policies");
     let run = environment.run(
-        "promote sts/db -n shop --protect --dry-run --cluster-state state.yaml --dir policies",
+        "promote sts/db -n shop --protect --accept monitor --dry-run --cluster-state state.yaml --dir policies",
     );
     assert!(
-        run.stdout.contains("- shop/deployment/web -> external/10.244.2.201 9000/TCP, 3 times"),
+        run.stderr.contains("- shop/deployment/web -> external/10.244.2.201 9000/TCP, 3 times"),
         "{run}"
     );
 }
@@ -197,38 +189,24 @@ fn connections_of_unknown_pods_are_named() {
 #[test]
 fn the_summary_has_each_result_once() {
     let environment = Environment::with_proposals();
-    let protect = "promote --all -n shop --protect --min-window 30h --cluster-state state.yaml --dir policies";
+    let protect = "promote --all -n shop --protect --accept monitor,unseen --min-window 30h --cluster-state state.yaml --dir policies";
     insta::assert_snapshot!(environment.run(protect), @"
     exit 1
-    ----- stdout -----
-    PREFLIGHT  pass      13 of 31 checks; --all-checks lists them
-    PREFLIGHT  warn      enforcer: the objects contain no network plugin known to enforce policies
-      in deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress
-    PREFLIGHT  warn      possible clients that were not seen: 1
-      in deployment-api-ingress, deployment-web-ingress, statefulset-db-ingress
-      - shop/deployment/cache has no pod, and was not seen in the window
-      hint: if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen
-    PREFLIGHT  FAIL      no rules: everything would be denied
-      in deployment-web-ingress
-      hint: learn longer, allow what is uncovered, or deny everything with --deny-all
-    PREFLIGHT  FAIL      recorded connections that would be denied: 8, all of them listed as uncovered
-      in deployment-web-egress
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
-      hint: allow what is listed as uncovered, or keep it blocked
-    PREFLIGHT  FAIL      uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])
-      in deployment-web-egress
-    PREFLIGHT  FAIL      uncovered: 1 (n2 8080/TCP never answered [c439ee66b])
-      in deployment-web-ingress
-    PREFLIGHT  FAIL      uncovered: 1 (web 9999/TCP never answered [cc51c3553])
-      in statefulset-db-ingress
-      hint: allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all
-    PREFLIGHT  FAIL      window 25h < 30h
-      in deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress
-      hint: record longer, or accept with --accept window
     ----- stderr -----
-    error: not promoted: 10 checks failed (deployment-api-egress, deployment-api-ingress, deployment-web-egress, deployment-web-ingress, statefulset-db-ingress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
+    Connections that would be blocked, and that nobody has decided:
+      c439ee66b  node/n2 -> shop/deployment/web 8080/TCP: tried 4 times, never answered
+        allow it for all nodes: kubectl netenf allow c439ee66b --cluster-state state.yaml -n shop --dir policies
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 --cluster-state state.yaml -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 --cluster-state state.yaml -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted --cluster-state state.yaml -n shop --dir policies
+    Not watched long enough, or not completely:
+      window 25h < 30h (deployment-api-egress, deployment-api-ingress, deployment-web-egress and 2 more)
+        record longer, or accept with --accept window
+    error: nothing was promoted in namespace shop: 3 undecided connections and 1 failed check (window)
+    hint: follow the steps above, and repeat the command
     ");
 }

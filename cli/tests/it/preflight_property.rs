@@ -131,7 +131,7 @@ fn recording(calls: &[(usize, Call)]) -> String {
 /// The messages and details of all checks about connections that do not pass.
 fn findings(environment: &Environment) -> String {
     let run = environment
-        .run("promote --all --protect --dry-run -o json --cluster-state next.json --dir policies");
+        .run("promote --all --protect --accept monitor --dry-run -o json --cluster-state next.json --dir policies");
     let plan: Value = run.stdout.parse().unwrap();
     let mut text = String::new();
     for policy in plan["items"].as_array().unwrap() {

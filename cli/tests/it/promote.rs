@@ -3,8 +3,7 @@ use serde_json::Value;
 use crate::environment::Environment;
 use crate::recording::{self, Pod, connection, denied_connection};
 
-const PROTECT: &str =
-    "promote deployment/web -n shop --direction egress --protect --all-checks --dir policies";
+const PROTECT: &str = "promote deployment/web -n shop --direction egress --protect --accept monitor,unseen --all-checks --dir policies";
 
 #[test]
 fn monitors_by_default() {
@@ -16,6 +15,8 @@ fn monitors_by_default() {
     policy shop/deployment-web-ingress promoted (monitor)
     ----- stderr -----
     undo with kubectl netenf demote --to proposal deployment-web-egress deployment-web-ingress -n shop --dir policies
+    so far 3 connections would be blocked; the next command asks about each
+    next: run kubectl netenf promote deployment/web --protect -n shop --dir policies
     ");
     insta::assert_snapshot!(environment.run("get deployment/web -n shop --dir policies"), @"
     exit 0
@@ -35,29 +36,69 @@ fn reports_policies_that_are_already_in_the_mode() {
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --dir policies"), @"
     exit 0
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in monitor mode; --protect makes it deny connections
+    the selected policies exist already
+    so far 1 connection would be blocked; the next command asks about each
+    next: run kubectl netenf promote statefulset/db --protect -n shop --dir policies
     ");
     assert_eq!(environment.files("policies/shop"), before);
     environment
-        .run_ok("promote statefulset/db -n shop --protect --deny-uncovered all --dir policies");
-    insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --dir policies"), @"
+        .run_ok("promote statefulset/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies");
+    insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --accept monitor,unseen --dir policies"), @"
     exit 0
+    ----- stdout -----
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in protect mode
+    the selected policies are in protect mode already
     ");
     insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --monitor --dir policies"), @"
     exit 0
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in protect mode; kubectl netenf demote --to monitor -n shop --dir policies returns it to monitor mode
+    the selected policies exist already
     ");
-    insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --dir policies -o json"), @r#"
+    insta::assert_snapshot!(environment.run("promote statefulset/db -n shop --protect --accept monitor,unseen --dir policies -o json"), @r#"
     exit 0
     ----- stdout -----
     {
-      "items": []
+      "items": [
+        {
+          "namespace": "shop",
+          "name": "statefulset-db-ingress",
+          "mode": "protect",
+          "preflight": [
+            {
+              "item": "uncovered",
+              "result": "accepted",
+              "message": "uncovered: 0, kept blocked: 1 (cc51c3553)",
+              "hint": null,
+              "details": [
+                "web 9999/TCP never answered [cc51c3553]"
+              ]
+            },
+            {
+              "item": "traffic",
+              "result": "pass",
+              "message": "recorded connections that would be denied: 0",
+              "hint": null,
+              "details": []
+            }
+          ]
+        }
+      ],
+      "connections": [],
+      "summary": [
+        "these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db\nhint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies"
+      ],
+      "namespaces": [
+        {
+          "name": "shop",
+          "ready": true,
+          "result": "nothing to change"
+        }
+      ]
     }
     ----- stderr -----
-    policy shop/statefulset-db-ingress is already in protect mode
+    the selected policies are in protect mode already
     "#);
 }
 
@@ -67,23 +108,31 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
     let before = environment.files("policies/shop");
     insta::assert_snapshot!(environment.run(PROTECT), @"
     exit 1
-    ----- stdout -----
+    ----- stderr -----
     PREFLIGHT  deployment-web-egress  window 25h >= 24h                               pass
     PREFLIGHT  deployment-web-egress  0 new rules in the last 1h of recorded traffic  pass
     PREFLIGHT  deployment-web-egress  uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])  FAIL  (allow them with kubectl netenf allow ID -n shop --dir policies or as kubectl netenf diff -n shop --dir policies shows, or keep them blocked with --deny-uncovered ID,… or all)
-    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  FAIL  (allow what is listed as uncovered, or keep it blocked)
+    PREFLIGHT  deployment-web-egress  recorded connections that would be denied: 8, all of them listed as uncovered  FAIL  (decide about each with kubectl netenf allow ID -n shop --dir policies or kubectl netenf ack ID --reason TEXT -n shop --dir policies)
       - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
       - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
-    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  deployment-web-egress  DNS is allowed                                  pass
-    ----- stderr -----
-    error: not promoted: 2 checks failed (deployment-web-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    PREFLIGHT  deployment-web-egress  proposals that were never in monitor mode       accepted
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
+    Connections that would be blocked, and that nobody has decided:
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted -n shop --dir policies
+    error: nothing was promoted in namespace shop: 2 undecided connections
+    hint: follow the steps above, and repeat the command
     ");
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --deny-uncovered all")), @"
     exit 1
-    ----- stdout -----
+    ----- stderr -----
     PREFLIGHT  deployment-web-egress  window 25h < 30h                                      FAIL  (record longer, or accept with --accept window)
     PREFLIGHT  deployment-web-egress  1 new rule in the last 2d of recorded traffic         FAIL  (wait until no new rules appear, or accept with --accept new-rules)
     PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
@@ -93,16 +142,19 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
       - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
       - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
-    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  deployment-web-egress  DNS is allowed                                        pass
-    ----- stderr -----
-    error: not promoted: 2 checks failed (deployment-web-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    PREFLIGHT  deployment-web-egress  proposals that were never in monitor mode             accepted
+    error: nothing was promoted in namespace shop: 2 failed checks (new-rules, window)
+    hint: follow the steps above, and repeat the command
     ");
     assert_eq!(environment.files("policies/shop"), before, "nothing is changed");
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --min-window 30h --quiet-period 48h --accept window,new-rules --deny-uncovered all")), @"
     exit 0
     ----- stdout -----
+    policy shop/deployment-web-egress promoted (protect)
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
     PREFLIGHT  deployment-web-egress  window 25h < 30h                                      accepted
     PREFLIGHT  deployment-web-egress  1 new rule in the last 2d of recorded traffic         accepted
     PREFLIGHT  deployment-web-egress  uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
@@ -112,11 +164,13 @@ fn protects_only_if_every_check_passes_or_is_accepted() {
       - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
       - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
       - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
-    PREFLIGHT  deployment-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  deployment-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  deployment-web-egress  DNS is allowed                                        pass
-    policy shop/deployment-web-egress promoted (protect)
+    PREFLIGHT  deployment-web-egress  proposals that were never in monitor mode             accepted
     ----- stderr -----
+    note: enforcer: unknown, because the objects have no network plugin that netenf knows (deployment-web-egress)
     undo with kubectl netenf demote --to proposal deployment-web-egress -n shop --dir policies
+    next: run kubectl netenf export namespace/shop --output-dir deploy --dir policies, and apply its files to the cluster
     ");
 }
 
@@ -127,7 +181,7 @@ fn accepts_uncovered_items_by_id() {
     let unanswered = environment.uncovered_id("deployment-web-egress", "Unanswered");
     let run = environment.run(&format!("{PROTECT} --deny-uncovered {external}"));
     assert!(
-        run.code == 1 && run.stdout.contains("uncovered: 1 (db 9999/TCP never answered"),
+        run.code == 1 && run.stderr.contains("uncovered: 1 (db 9999/TCP never answered"),
         "{run}"
     );
     insta::assert_snapshot!(environment.run(&format!("{PROTECT} --deny-uncovered zzz")), @r#"
@@ -159,25 +213,9 @@ fn keeps_showing_accepted_items() {
 }
 
 #[test]
-fn preflight_and_diff_report_the_same_count() {
-    let environment = Environment::with_proposals();
-    for name in ["deployment-web-egress", "statefulset-db-ingress", "statefulset-prometheus-egress"]
-    {
-        let preflight = environment
-            .run(&format!("promote {name} --protect --all-checks --dry-run --dir policies"));
-        let diff = environment.run(&format!("diff --against-traffic {name} --dir policies"));
-        let number = |run: &crate::environment::Run| {
-            let text = run.stdout.split("would be denied: ").nth(1).unwrap().to_owned();
-            text.chars().take_while(char::is_ascii_digit).collect::<String>()
-        };
-        assert_eq!(number(&preflight), number(&diff), "{preflight}{diff}");
-    }
-}
-
-#[test]
 fn json_has_the_preflight() {
     let environment = Environment::with_proposals();
-    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --dry-run -o json --dir policies"), @r#"
+    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --accept monitor,future-targets --dry-run -o json --dir policies"), @r#"
     exit 0
     ----- stdout -----
     {
@@ -217,8 +255,8 @@ fn json_has_the_preflight() {
             },
             {
               "item": "enforcer",
-              "result": "warn",
-              "message": "enforcer: the objects contain no network plugin known to enforce policies",
+              "result": "note",
+              "message": "enforcer: unknown, because the objects have no network plugin that netenf knows",
               "hint": null,
               "details": []
             },
@@ -228,13 +266,47 @@ fn json_has_the_preflight() {
               "message": "DNS is allowed",
               "hint": null,
               "details": []
+            },
+            {
+              "item": "monitor",
+              "result": "accepted",
+              "message": "proposals that were never in monitor mode",
+              "hint": "run kubectl netenf promote statefulset-prometheus-egress -n monitoring --dir policies first; or accept with --accept monitor",
+              "details": []
             }
           ]
+        },
+        {
+          "namespace": "monitoring",
+          "name": "namespace/monitoring",
+          "mode": "protect",
+          "preflight": [
+            {
+              "item": "future-targets",
+              "result": "accepted",
+              "message": "workloads that find their targets by themselves, and would reach only today's: 1",
+              "hint": "to allow them every TCP port of every pod, run kubectl netenf promote namespace/monitoring --future-targets --dir policies; or accept with --accept future-targets",
+              "details": [
+                "monitoring/statefulset/prometheus"
+              ]
+            }
+          ]
+        }
+      ],
+      "connections": [],
+      "summary": [
+        "these stay open in at least one direction: monitoring/statefulset/prometheus\nhint: to give each its policies, run kubectl netenf promote namespace/monitoring --scope workload --dir policies"
+      ],
+      "namespaces": [
+        {
+          "name": "monitoring",
+          "ready": true,
+          "result": "1 policy promoted (protect) (dry run)"
         }
       ]
     }
     ----- stderr -----
-    note: each workload of monitoring has a policy in protect mode; repeat the command with --default-deny so that new ones are not open
+    note: enforcer: unknown, because the objects have no network plugin that netenf knows (statefulset-prometheus-egress)
     "#);
 }
 
@@ -242,18 +314,23 @@ fn json_has_the_preflight() {
 fn a_dry_run_writes_nothing() {
     let environment = Environment::with_proposals();
     let before = environment.files("policies");
-    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --all-checks --dry-run --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote statefulset/prometheus -n monitoring --protect --accept monitor,future-targets --all-checks --dry-run --dir policies"), @"
     exit 0
     ----- stdout -----
+    policy monitoring/statefulset-prometheus-egress promoted (protect) (dry run)
+    these stay open in at least one direction: monitoring/statefulset/prometheus
+    hint: to give each its policies, run kubectl netenf promote namespace/monitoring --scope workload --dir policies
     PREFLIGHT  statefulset-prometheus-egress  window 25h >= 24h                               pass
     PREFLIGHT  statefulset-prometheus-egress  0 new rules in the last 1h of recorded traffic  pass
     PREFLIGHT  statefulset-prometheus-egress  uncovered: 0                                    pass
     PREFLIGHT  statefulset-prometheus-egress  recorded connections that would be denied: 0    pass
-    PREFLIGHT  statefulset-prometheus-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  statefulset-prometheus-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
     PREFLIGHT  statefulset-prometheus-egress  DNS is allowed                                  pass
-    policy monitoring/statefulset-prometheus-egress promoted (protect) (dry run)
+    PREFLIGHT  statefulset-prometheus-egress  proposals that were never in monitor mode       accepted
+    PREFLIGHT  namespace/monitoring           workloads that find their targets by themselves, and would reach only today's: 1  accepted
+      - monitoring/statefulset/prometheus
     ----- stderr -----
-    note: each workload of monitoring has a policy in protect mode; repeat the command with --default-deny so that new ones are not open
+    note: enforcer: unknown, because the objects have no network plugin that netenf knows (statefulset-prometheus-egress)
     ");
     assert_eq!(environment.files("policies"), before);
 }
@@ -278,8 +355,8 @@ fn time_without_a_recording_does_not_count() {
                 .run_ok("learn --input-file day.jsonl --cluster-state state.yaml --dir policies");
         }
         let preflight = environment
-            .run("promote deployment-web-egress --protect --all-checks --dry-run --dir policies")
-            .stdout;
+            .run("promote deployment-web-egress --protect --accept monitor --all-checks --dry-run --dir policies")
+            .stderr;
         let status = environment.run_ok("status --dir policies");
         let lines = preflight
             .lines()
@@ -318,18 +395,19 @@ fn a_copied_proposal_has_no_evidence_of_its_own() {
     for (namespace, name, copy) in copies {
         environment.write(&format!("policies/{namespace}/{name}.proposal.yaml"), copy);
         let promote = format!(
-            "promote {name} -n {namespace} --protect --all-checks --dry-run --dir policies"
+            "promote {name} -n {namespace} --protect --accept monitor --all-checks --dry-run --dir policies"
         );
         let run = environment.run(&promote);
-        let line = run.stdout.lines().find(|line| line.contains("FAIL")).unwrap_or_default();
+        let line = run.stderr.lines().find(|line| line.contains("FAIL")).unwrap_or_default();
         let workload = name.trim_start_matches("deployment-").trim_end_matches("-egress");
         let expected = format!(
             "nothing was recorded for deployment/{workload} in the namespace {namespace}  "
         );
         assert!(run.code == 1 && line.contains(&expected), "{run}");
-        assert_eq!(environment.run(&format!("{promote} --accept traffic")).code, 0);
+        assert_eq!(environment.run(&format!("{promote} --accept traffic,source")).code, 0);
     }
-    let own = "promote deployment-api-egress -n shop --protect --dry-run --dir policies";
+    let own =
+        "promote deployment-api-egress -n shop --protect --accept monitor --dry-run --dir policies";
     assert_eq!(environment.run(own).code, 0);
 }
 
@@ -337,54 +415,38 @@ fn a_copied_proposal_has_no_evidence_of_its_own() {
 fn one_failed_preflight_prevents_all_changes() {
     let environment = Environment::with_proposals();
     let before = environment.files("policies/shop");
-    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --all-checks --deny-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web -n shop --protect --accept monitor --deny-uncovered c439ee66b --dir policies"), @"
     exit 1
-    ----- stdout -----
-    PREFLIGHT  deployment-web-egress   window 25h >= 24h                                     pass
-    PREFLIGHT  deployment-web-egress   0 new rules in the last 1h of recorded traffic        pass
-    PREFLIGHT  deployment-web-egress   uncovered: 0, kept blocked: 2 (c7e1eb683, cc51c3553)  decided
-      - api.example.com 443/TCP external [c7e1eb683]
-      - db 9999/TCP never answered [cc51c3553]
-    PREFLIGHT  deployment-web-egress   recorded connections that would be denied: 8, all of them listed as uncovered  accepted
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times [c7e1eb683]
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times [c7e1eb683]
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times [c7e1eb683]
-    PREFLIGHT  deployment-web-egress   enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-egress   DNS is allowed                                        pass
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                                     pass
-    PREFLIGHT  deployment-web-ingress  0 new rules in the last 1h of recorded traffic        pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (c439ee66b)             decided
-      - n2 8080/TCP never answered [c439ee66b]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0          pass
-    PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1                warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
-      - shop/deployment/cache has no pod, and was not seen in the window
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied                  FAIL  (learn longer, allow what is uncovered, or deny everything with --deny-all)
     ----- stderr -----
-    error: not promoted: 1 check failed (deployment-web-ingress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
+    Connections that would be blocked, and that nobody has decided:
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted -n shop --dir policies
+    error: nothing was promoted in namespace shop: 2 undecided connections
+    hint: follow the steps above, and repeat the command
     ");
     assert_eq!(environment.files("policies/shop"), before);
-    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --all-checks --deny-all --deny-uncovered all --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web --direction ingress -n shop --protect --accept monitor --deny-uncovered all --dir policies"), @"
     exit 0
     ----- stdout -----
-    PREFLIGHT  deployment-web-ingress  window 25h >= 24h                               pass
-    PREFLIGHT  deployment-web-ingress  0 new rules in the last 1h of recorded traffic  pass
-    PREFLIGHT  deployment-web-ingress  uncovered: 0, kept blocked: 1 (c439ee66b)       decided
-      - n2 8080/TCP never answered [c439ee66b]
-    PREFLIGHT  deployment-web-ingress  recorded connections that would be denied: 0    pass
-    PREFLIGHT  deployment-web-ingress  enforcer: the objects contain no network plugin known to enforce policies  warn
-    PREFLIGHT  deployment-web-ingress  possible clients that were not seen: 1          warn  (if they call this workload, run them while you learn (for a CronJob: kubectl create job --from); or accept with --accept unseen)
-      - shop/deployment/cache has no pod, and was not seen in the window
-    PREFLIGHT  deployment-web-ingress  no rules: everything would be denied            accepted
     policy shop/deployment-web-ingress promoted (protect)
+    these stay open in at least one direction: shop/deployment/api, shop/deployment/cache, shop/deployment/web, shop/statefulset/db
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
     ----- stderr -----
+    note: enforcer: unknown, because the objects have no network plugin that netenf knows (deployment-web-ingress)
+    note: workloads without pods, which get only their declared calls: 1 (deployment-web-ingress)
+      - shop/deployment/cache
     undo with kubectl netenf demote --to proposal deployment-web-ingress -n shop --dir policies
+    next: run kubectl netenf export namespace/shop --output-dir deploy --dir policies, and apply its files to the cluster
     ");
 }
 
 #[test]
-fn one_failure_does_not_prevent_monitoring_the_others() {
+fn a_proposal_beside_a_policy_of_its_name_is_refused() {
     let environment = Environment::with_proposals();
     // A policy of the same name exists, so this proposal cannot be promoted.
     let name = "policies/shop/deployment-api-egress";
@@ -393,13 +455,9 @@ fn one_failure_does_not_prevent_monitoring_the_others() {
     environment.write(&format!("{name}.policy.yaml"), policy);
     insta::assert_snapshot!(environment.run("promote deployment/api -n shop --dir policies"), @"
     exit 1
-    ----- stdout -----
-    policy shop/deployment-api-ingress promoted (monitor)
     ----- stderr -----
-    policy shop/deployment-api-egress is already in monitor mode; --protect makes it deny connections
     error: cannot promote proposal shop/deployment-api-egress: a policy with this name already exists
     hint: compare both with kubectl netenf diff -n shop --dir policies; demote or delete the policy, or delete the proposal
-    undo with kubectl netenf demote --to proposal deployment-api-ingress -n shop --dir policies
     ");
 }
 
@@ -412,18 +470,21 @@ fn all_is_limited_to_the_namespace() {
     policy monitoring/statefulset-prometheus-egress promoted (monitor)
     ----- stderr -----
     undo with kubectl netenf demote --to proposal statefulset-prometheus-egress -n monitoring --dir policies
+    next: run kubectl netenf promote --all --protect -n monitoring --dir policies
     ");
     insta::assert_snapshot!(environment.run("promote --all --dir policies"), @"
     exit 0
     ----- stdout -----
+    namespace/monitoring: nothing to change
     policy shop/deployment-api-egress promoted (monitor)
     policy shop/deployment-api-ingress promoted (monitor)
     policy shop/deployment-web-egress promoted (monitor)
     policy shop/deployment-web-ingress promoted (monitor)
     policy shop/statefulset-db-ingress promoted (monitor)
     ----- stderr -----
-    policy monitoring/statefulset-prometheus-egress is already in monitor mode; --protect makes it deny connections
     undo with kubectl netenf demote --to proposal deployment-api-egress deployment-api-ingress deployment-web-egress deployment-web-ingress statefulset-db-ingress -n shop --dir policies
+    so far 3 connections would be blocked; the next command asks about each
+    next: run kubectl netenf promote --all --protect --dir policies
     ");
 }
 
@@ -434,7 +495,7 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: no workloads are given
-    hint: name workloads such as deployment/web, or add --all
+    hint: name namespace/NAME or workloads such as deployment/web, or add --all
     ");
     insta::assert_snapshot!(environment.run("promote --all deployment/web --dir policies"), @"
     exit 2
@@ -455,23 +516,23 @@ fn requires_a_workload_or_all() {
     exit 2
     ----- stderr -----
     error: the following required arguments were not provided:
-      --protect
+      <--protect|--resume>
 
-    Usage: kubectl netenf promote --protect --accept <CHECK> --dir <DIR> <WORKLOAD>...
+    Usage: kubectl netenf promote --accept <CHECK> --dir <DIR> <--protect|--resume> <WORKLOAD>...
 
     For more information, try '--help'.
     ");
-    insta::assert_snapshot!(environment.run("promote deployment/web --protect --accept uncovered --dir policies"), @"
+    insta::assert_snapshot!(environment.run("promote deployment/web --protect --accept uncovered,monitor,unseen --dir policies"), @"
     exit 2
     ----- stderr -----
     error: invalid value 'uncovered' for '--accept <CHECK>'
-      [possible values: window, new-rules, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients, unread, new-kinds]
+      [possible values: window, new-rules, traffic, enforcer, dns, ambient, linkerd, selectors, endpoints, sidecar, declared, unseen, stale, open, blocked, unattributed, source, restart, unverified, clients, unread, new-kinds, monitor, future-targets, secrets, unknown, policies, host-network, waypoint]
 
       tip: a similar value exists: 'unverified'
 
     For more information, try '--help'.
     ");
-    insta::assert_snapshot!(environment.run("promote deployment/web --protect --min-window 24 --dir policies"), @r#"
+    insta::assert_snapshot!(environment.run("promote deployment/web --protect --accept monitor,unseen --min-window 24 --dir policies"), @r#"
     exit 2
     ----- stderr -----
     error: invalid value '24' for '--min-window <TIME>': "24" is not a duration; write for example 90s, 10m, 1h30m or 7d
@@ -515,53 +576,59 @@ fn selectors_must_match_the_present_pods() {
     let environment = with_shared_labels();
     let relabelled = environment.read("shared.yaml").replace("app: db", "app: postgres");
     environment.write("shared.yaml", relabelled);
-    let promote = "promote --protect --all-checks --accept window,new-rules,dns statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
+    let promote = "promote --protect --all-checks --accept window,new-rules,dns,monitor statefulset/web -n shop --dir policies --cluster-state shared.yaml --dry-run";
     insta::assert_snapshot!(environment.run(promote), @"
     exit 1
-    ----- stdout -----
+    ----- stderr -----
     PREFLIGHT  statefulset-web-egress  window 0s < 24h                                 accepted
     PREFLIGHT  statefulset-web-egress  1 new rule in the last 1h of recorded traffic   accepted
     PREFLIGHT  statefulset-web-egress  uncovered: 0                                    pass
-    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1    FAIL  (promote statefulset-worker-egress -n shop together with it, which allows some of them; kubectl netenf diff --against-traffic statefulset-web-egress --cluster-state shared.yaml -n shop --dir policies lists them; accept with --accept traffic)
+    PREFLIGHT  statefulset-web-egress  recorded connections that would be denied: 1    FAIL  (decide about each with kubectl netenf allow ID -n shop --dir policies or kubectl netenf ack ID --reason TEXT -n shop --dir policies)
       - shop/worker -> shop/cache 6379/TCP, 1 time
-    PREFLIGHT  statefulset-web-egress  enforcer: the objects contain no network plugin known to enforce policies  warn
+    PREFLIGHT  statefulset-web-egress  enforcer: unknown, because the objects have no network plugin that netenf knows  note
+    PREFLIGHT  statefulset-web-egress  it denies connections that policies in monitor mode allow for the same pods  FAIL  (promote statefulset-worker-egress together with it; or accept with --accept selectors)
     PREFLIGHT  statefulset-web-egress  DNS is not allowed, so name lookups would fail  accepted
     PREFLIGHT  statefulset-web-egress  workloads whose pods the selectors miss: 1      FAIL  (correct the selectors, learn again with the current pods, or accept with --accept selectors)
       - the egress rules do not match any pod of shop/statefulset/db
       - the policy also applies to shop/statefulset/worker
-    ----- stderr -----
-    error: not promoted: 2 checks failed (statefulset-web-egress)
-    hint: each FAIL comes with what to do; without --protect the policy only monitors
+    these stay open in at least one direction: shop/statefulset/cache, shop/statefulset/db, shop/statefulset/web, shop/statefulset/worker
+    hint: to give each its policies, run kubectl netenf promote namespace/shop --scope workload --dir policies
+    Connections that would be blocked, and that nobody has decided:
+      c8a48f2fb  shop/statefulset/worker -> shop/statefulset/cache 6379/TCP: seen 1 time
+        allow it: kubectl netenf allow c8a48f2fb --cluster-state shared.yaml -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted --cluster-state shared.yaml -n shop --dir policies
+    error: nothing was promoted in namespace shop: 1 undecided connection and 1 failed check (selectors)
+    hint: follow the steps above, and repeat the command
     ");
-    let run = environment.run(&promote.replace("new-rules", "new-rules,selectors,traffic"));
+    let run = environment.run(&format!("{promote} statefulset/worker --accept selectors"));
     assert_eq!(run.code, 0, "{run}");
 }
 
-const PROTECT_SHARED: &str = "promote --protect --accept window,new-rules,dns -n shop --dir policies --cluster-state shared.yaml";
+const PROTECT_SHARED: &str = "promote --protect --accept window,new-rules,dns,monitor,unseen -n shop --dir policies --cluster-state shared.yaml";
 
 /// A policy in monitor mode allows nothing yet, so it does not hide what another one would deny.
 #[test]
 fn the_preflight_ignores_what_monitoring_policies_allow() {
     let environment = with_shared_labels();
     let run = environment.run(&format!("{PROTECT_SHARED} statefulset-web-egress"));
-    let denied = "recorded connections that would be denied: 1\n";
-    assert!(run.code == 1 && run.stdout.contains(denied), "{run}");
-    let hint = "hint: promote statefulset-worker-egress -n shop together with it, which allows some of them; ";
-    assert!(run.stdout.contains(hint), "{run}");
+    let denied = "shop/statefulset/worker -> shop/statefulset/cache 6379/TCP: seen 1 time";
+    assert!(run.code == 1 && run.stderr.contains(denied), "{run}");
+    assert!(run.stderr.contains("promote statefulset-worker-egress together with it"), "{run}");
     // Together they allow the connections of both workloads.
     let both = format!("{PROTECT_SHARED} statefulset-web-egress statefulset-worker-egress");
     assert_eq!(environment.run(&both).code, 0);
     // Without one of them, the other denies what only that one allowed.
     let run = environment.run("demote statefulset-worker-egress -n shop --dir policies");
-    let warning = "warning: policy shop/statefulset-web-egress still protects, and now denies 1 connection that only the demoted policies allow; demote it too";
-    assert!(run.code == 0 && run.stderr.contains(warning), "{run}");
+    let note = "policy shop/statefulset-web-egress still protects, and now denies 1 connection that only the demoted policies allow; demote it too";
+    assert!(run.code == 1 && run.stderr.contains(note), "{run}");
 }
 
-/// What the preflight warned about is a violation if it happens.
+/// What the preflight would ask about is a violation if the mode is set directly.
 #[test]
 fn an_outage_by_a_protecting_policy_is_a_violation() {
     let environment = with_shared_labels();
-    environment.run_ok(&format!("{PROTECT_SHARED} --accept traffic statefulset-web-egress"));
+    let file = "policies/shop/statefulset-web-egress.policy.yaml";
+    environment.write(file, environment.read(file).replace("mode: monitor", "mode: protect"));
     environment.write("outage.jsonl", denied_connection(WORKER, CACHE, 6379, &Value::Null));
     insta::assert_snapshot!(environment.run("violations --input-file outage.jsonl --cluster-state shared.yaml -n shop --dir policies"), @"
     exit 0
@@ -601,9 +668,9 @@ fn the_undo_of_both_steps_at_once_leads_back_to_a_proposal() {
     let states = || environment.run_ok("get --dir policies --no-headers");
     let before = states();
     for line in [
-        "promote --all --protect --deny-all --deny-uncovered all --dir policies",
+        "promote --all --protect --accept monitor,future-targets --deny-uncovered all --dir policies",
         "promote deployment/api -n shop --dir policies",
-        "promote deployment/web -n shop --direction ingress --protect --deny-all --deny-uncovered all --dir policies",
+        "promote deployment/web -n shop --direction ingress --protect --accept monitor,unseen --deny-uncovered all --dir policies",
     ] {
         let commands = undo(line);
         assert_ne!(states(), before, "{line}");
@@ -630,7 +697,7 @@ fn refuses_invalid_fields_of_an_edited_proposal() {
     for line in [
         "promote deployment/web --direction egress -n shop --dir policies",
         PROTECT,
-        "export deployment/web --direction egress -n shop --assume-protect --dir policies",
+        "export --form native deployment/web --direction egress -n shop --assume-protect --dir policies",
         "export deployment/web --direction egress -n shop --assume-protect --as wnp --output-dir deploy --dir policies",
     ] {
         let run = environment.run(line);
@@ -660,7 +727,7 @@ fn refuses_to_protect_pods_of_other_namespaces() {
     let gateway = "{kind: Deployment, metadata: {name: gateway, namespace: istio-system}, spec: {selector: {matchLabels: {app: web}}, \
          template: {metadata: {labels: {app: web, istio: ingress}}}}}\n";
     environment.write("gateway.yaml", gateway);
-    let promote = "promote --all --protect --all-checks --accept window,new-rules --dir policies";
+    let promote = "promote --all --protect --all-checks --accept window,new-rules,monitor,unseen,source --dir policies";
     for (state, expected) in [
         (
             "",
@@ -673,7 +740,7 @@ fn refuses_to_protect_pods_of_other_namespaces() {
     ] {
         let run = environment.run(&format!("{promote} {state}"));
         let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(run.code == 1 && words(&run.stdout).contains(&words(expected)), "{run}");
+        assert!(run.code == 1 && words(&run.stderr).contains(&words(expected)), "{run}");
     }
     environment.write(
         "other.yaml",
@@ -706,7 +773,7 @@ fn the_preflight_knows_the_network_plugin_from_learning() {
     environment.run_ok("learn --input-file api.jsonl --cluster-state state.yaml --cluster-state cilium.yaml --dir policies");
     let id = environment.uncovered_id("deployment-web-egress", "ApiServer");
     environment.run_ok(&format!("allow {id} --addresses --dir policies"));
-    let promote = "promote deployment/web --direction egress --protect --accept window,new-rules --deny-uncovered all --dir policies --dry-run -o json";
+    let promote = "promote deployment/web --direction egress --protect --accept window,new-rules,monitor --deny-uncovered all --dir policies --dry-run -o json";
     let check = |line: &str, name: &str| {
         let run = environment.run(line);
         let plan: Value = serde_json::from_str(&run.stdout).unwrap();
@@ -727,23 +794,13 @@ fn an_acknowledged_violation_is_accepted() {
     let environment = Environment::with_proposals();
     environment.run_ok("promote --all --dir policies");
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
-    let list = environment.run_ok("violations --dir policies -o json");
-    let list: Value = serde_json::from_str(&list).unwrap();
-    let mut known = Vec::new();
+    let protect = "promote --all --protect --accept window,new-rules,dns,monitor,future-targets --deny-uncovered all --dir policies --dry-run";
+    assert_eq!(environment.run(protect).code, 1);
+
+    let list: Value = environment.run_ok("violations --dir policies -o json").parse().unwrap();
     for item in list["items"].as_array().unwrap() {
         let id = item["id"].as_str().unwrap();
-        known.push(id);
         environment.run_ok(&format!("ack {id} --reason known --dir policies"));
     }
-    let run = environment.run("diff --against-traffic --dir policies -o json");
-    let denied: Value = serde_json::from_str(&run.stdout).unwrap();
-    let denied = denied["items"].as_array().unwrap();
-    let accepted = denied.iter().filter(|item| item["accepted"] == true);
-    let mut accepted: Vec<&str> = accepted.map(|item| item["id"].as_str().unwrap()).collect();
-    accepted.sort_unstable();
-    known.sort_unstable();
-    assert_eq!(accepted, known);
-    let run = environment.run("promote --all --protect --accept window,new-rules,dns --deny-uncovered all --deny-all --dir policies --dry-run");
-    assert!(!run.stdout.contains("FAIL"), "{run}");
-    assert!(run.stdout.contains("would be denied"), "{run}");
+    environment.run_ok(protect);
 }

@@ -5,8 +5,10 @@ use rstest::rstest;
 use crate::environment::Environment;
 use crate::learning_reports::assert_output;
 
-const PROTECT: &str = "promote --protect --accept window,new-rules --cluster-state state.gz";
-const FORCE: &str = "--deny-all --deny-uncovered all --accept declared,traffic";
+const PROTECT: &str =
+    "promote --protect --accept window,new-rules,monitor,unseen --cluster-state state.gz";
+const FORCE: &str =
+    "--deny-uncovered all --accept restart,future-targets,open,unattributed,secrets,host-network";
 const VIOLATIONS: &str = "violations -A --input-file denied.gz --cluster-state state.gz";
 
 fn learn(network: &str) -> Environment {
@@ -16,6 +18,12 @@ fn learn(network: &str) -> Environment {
         assert_output(&environment, learn, &["exit 0", " 0 errors"]);
         environment
     })
+}
+
+/// Protects the `selection`, with its undecided connections kept blocked.
+fn protect_anyway(environment: &Environment, selection: &str) {
+    environment.block_undecided(&format!("{selection} --cluster-state state.gz --dir policies"));
+    assert_output(environment, &format!("{PROTECT} {selection} {FORCE}"), &["exit 0"]);
 }
 
 /// The IDs and flags of the `allow` commands that a text advises.
@@ -28,7 +36,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 #[case::external_ip("cilium", "diff edge/deploy/extip", "<- nodeport/edge/extip 8080", "node/")]
 #[case::ignored_label(
     "cilium",
-    "export edge/deploy/odd --assume-protect",
+    "export edge/deploy/odd --assume-protect --accept window,new-rules,restart",
     "team: x",
     "kubernetes.io/name"
 )]
@@ -69,7 +77,7 @@ fn advice(text: &str) -> impl Iterator<Item = &str> {
 )]
 #[case::pods_of_a_deployment(
     "calico",
-    "derive -f state.gz",
+    "derive -f state.gz --scope workload --form proposal",
     "deployment-api-egress",
     "no known workload reads"
 )]
@@ -110,12 +118,12 @@ fn proposals_fit_the_network(
 #[case::unseen_pool(
     "calico",
     "shop/deploy/cache",
-    "FAIL declared connections that would be denied: 2"
+    "shop/deployment/cache 5672/TCP: not seen yet; declared in"
 )]
 #[case::outside_the_mesh(
     "istio",
     "legacy/deploy/billing",
-    "FAIL no enforcer: it selects pods outside the mesh"
+    "no enforcer: it selects pods outside the mesh"
 )]
 fn the_preflight_names_what_the_flows_hide(
     #[case] network: &str,
@@ -134,12 +142,16 @@ fn a_pod_that_is_younger_than_felix_needs_no_restart() {
 
 #[rstest]
 #[case::service("10.96.0.1", &["exit 1", "is the address of a Service"])]
-#[case::endpoint("172.30.0.254", &["exit 0", "warn rules that are not verified"])]
+#[case::endpoint("172.30.0.254", &["exit 0", "rules that are not verified"])]
 fn a_hidden_address_is_not_verified(#[case] address: &str, #[case] expected: &[&str]) {
     let environment = learn("calico");
     let id = environment.uncovered_id("deployment-api-egress", "NoAddress");
     assert_output(&environment, &format!("allow {id} --cidr {address}/32 -A"), &["exit 0"]);
-    assert_output(&environment, &format!("{PROTECT} deployment-api-egress -n shop"), expected);
+    assert_output(
+        &environment,
+        &format!("{PROTECT} deployment-api-egress -n shop --accept restart"),
+        expected,
+    );
 }
 
 #[test]
@@ -151,8 +163,8 @@ fn after_all_advice_only_the_unseen_pool_fails() {
         // One rule may cover several items.
         environment.run(&format!("allow {arguments} -A --dir policies"));
     }
-    let failed = "2 checks failed (deployment-queue-ingress, deployment-worker-egress)";
-    assert_output(&environment, &format!("{PROTECT} --all -A"), &[failed, "queue 6379/TCP"]);
+    let protect = format!("{PROTECT} --all -n shop");
+    assert_output(&environment, &protect, &["shop: 1 undecided connection", "queue 6379/TCP"]);
 }
 
 #[test]
@@ -172,7 +184,7 @@ fn allow_names_the_id_at_the_other_end() {
 #[test]
 fn a_drop_that_the_rules_allow_is_the_first_violation() {
     let environment = learn("cilium");
-    assert_output(&environment, &format!("{PROTECT} --all -A {FORCE}"), &["exit 0"]);
+    protect_anyway(&environment, "--all -A");
     let table = environment.run(&format!("{VIOLATIONS} --dir policies")).stdout;
     let first: Vec<_> = table.lines().nth(1).unwrap().split_whitespace().collect();
     let expected =
@@ -197,7 +209,7 @@ fn a_drop_that_the_rules_allow_is_the_first_violation() {
 #[test]
 fn a_global_default_deny_hides_no_violation() {
     let environment = learn("calico");
-    assert_output(&environment, &format!("{PROTECT} shop/sts/db {FORCE}"), &["exit 0"]);
+    protect_anyway(&environment, "shop/sts/db");
     assert_output(
         &environment,
         VIOLATIONS,
@@ -268,7 +280,7 @@ pub(crate) fn unpack(environment: &Environment, name: &str) -> String {
 #[test]
 fn a_dropped_ping_is_a_violation() {
     let environment = learn("cilium");
-    assert_output(&environment, &format!("{PROTECT} shop/deploy/api {FORCE}"), &["exit 0"]);
+    protect_anyway(&environment, "shop/deploy/api");
     let mut drop: serde_json::Value =
         unpack(&environment, "denied.gz").lines().next().unwrap().parse().unwrap();
     drop["flow"]["l4"] = serde_json::json!({"ICMPv4": {"type": 8}});

@@ -173,7 +173,7 @@ fn answers(
     "flows.jsonl",
     "bad.jsonl",
     "learn --input-file flows.jsonl --input-file bad.jsonl",
-    0
+    1
 )]
 #[case::strict(
     "flows.jsonl",
@@ -186,7 +186,7 @@ fn answers(
     "state.yaml",
     "manifests/bad.yaml",
     "derive -f manifests --enforcer other",
-    1
+    3
 )]
 #[case::repository("state.yaml", "manifests/bad.yaml", "audit -f manifests --fail-on high", 3)]
 #[case::policy_folder("state.yaml", "manifests/bad.yaml", "get --dir manifests", 0)]

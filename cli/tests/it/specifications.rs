@@ -9,7 +9,7 @@ use crate::environment::{Environment, Run};
 pub(crate) fn protect(environment: &Environment, flows: &str, state: &str) -> Run {
     environment
         .run_ok(&format!("learn --input-file {flows} --cluster-state {state} --dir policies"));
-    environment.run("promote --all -A --protect --min-window 0s --quiet-period 0s --dir policies")
+    environment.run("promote --all -A --protect --accept monitor,unseen --min-window 0s --quiet-period 0s --dir policies")
 }
 
 fn environment() -> Environment {
@@ -109,7 +109,7 @@ fn a_denial_under_another_name_earns_no_rule(#[case] log: &str, #[case] message:
 fn the_stored_selector_of_an_application_counts() {
     let environment = environment();
     let run = protect(&environment, "db.csv", "synced.yaml");
-    assert!(run.code == 0 && run.stdout.contains("keep these pods open after each sync"), "{run}");
+    assert!(run.code == 1 && run.stderr.contains("keep these pods open after each sync"), "{run}");
     environment.run_ok("check --from shop/deployment/web --to shop/statefulset/db:5432 --cluster-state synced.yaml --dir policies");
 }
 

@@ -106,8 +106,10 @@ fn counts_every_observation_once() {
 #[test]
 fn a_namespace_with_a_protecting_policy_is_never_shown_as_open_or_monitoring() {
     let environment = Environment::with_proposals();
-    let commands =
-        ["promote statefulset/db -n shop --protect --deny-uncovered all", "promote namespace/shop"];
+    let commands = [
+        "promote statefulset/db -n shop --protect --accept monitor --deny-uncovered all",
+        "promote namespace/shop",
+    ];
     for command in commands {
         environment.run_ok(&format!("{command} --dir policies"));
         let status = environment.run("status --dir policies").stdout;
@@ -120,7 +122,7 @@ fn check_fails_on_errors_and_without_flows() {
     let environment = Environment::with_proposals();
     assert_eq!(environment.run("status --exit-code --dir policies").code, 0);
     environment.write("bad.jsonl", recording::demo() + "{\"flow\": 7}\n");
-    environment.run_ok("learn --input-file bad.jsonl --dir policies");
+    assert_eq!(environment.run("learn --input-file bad.jsonl --dir policies").code, 1);
     assert_eq!(
         environment.run("status --exit-code --dir policies").code,
         1,

@@ -243,7 +243,7 @@ fn table_cells_have_no_spaces() {
     ----- stdout -----
     shop   ce8790c47   <unknown>   3   shop/deployment/web   external/a_b\u{7}(192.0.2.1)   TCP   egress   monitor   no-rule
     ----- stderr -----
-    warning: the list of policy shop/deployment-web-egress is full and lacks 3 older violations
+    the list of policy shop/deployment-web-egress is full and lacks 3 older violations
     ");
 }
 
@@ -281,7 +281,8 @@ fn lists_the_same_violations_that_learning_stores() {
         environment.write("begin.jsonl", lines[..lines.len() / 2].join("\n"));
         environment.write(name, &text);
         environment.run_ok("learn --input-file begin.jsonl --dir policies");
-        environment.run_ok("promote --all --dir policies");
+        let promoted = environment.run("promote --all --dir policies");
+        assert_eq!(promoted.code == 0, name != "ztunnel.jsonl", "{promoted}");
         let [listed, learned] = listed_and_learned(&environment, &format!("--input-file {name}"));
         assert_eq!(listed, learned, "{name}");
         // ztunnel reports no labels, so no policy selects its pods without the cluster's objects.
@@ -340,7 +341,7 @@ fn reports_violations_of_pods_that_the_cluster_state_lacks() {
     ----- stderr -----
     18 flows received: 6 learned, 0 uncovered, 6 skipped, 6 violating, 0 errors; 0 lost by the source
     skipped: replies (6)
-    warning: --cluster-state has none of the 3 workloads of this recording; the selectors of missing ones come from flows
+    --cluster-state has none of the 3 workloads of this recording; the selectors of missing ones come from flows
     hint: run without --cluster-state, or give the objects of the same cluster and time:
           kubectl get ns,nodes,pods,rs,deploy,sts,ds,jobs,cronjobs,svc,endpointslices,netpol,ingressclasses,cm,ing,sa,rolebindings,clusterrolebindings,apiservices,mutatingwebhookconfigurations,validatingwebhookconfigurations -A -o yaml > state.yaml
     listed: 1 violation with 3 connections
@@ -436,7 +437,7 @@ fn the_audit_says_that_it_leaves_out_what_protect_mode_denied() {
         environment.run(&format!("{words} --dir policies --cluster-state state.yaml")).to_string()
     };
     run(
-        "promote deployment/web -n shop --direction egress --protect --deny-uncovered all --accept traffic",
+        "promote deployment/web -n shop --direction egress --protect --deny-uncovered all --accept traffic,monitor,unseen",
     );
     assert!(!run("audit").contains("with a violation"));
     run("learn --input-file later.jsonl");

@@ -6,8 +6,7 @@ use rstest::rstest;
 
 use crate::environment::Environment;
 
-const PROTECT: &str =
-    "promote statefulset-api-ingress -n shop --protect --accept window,new-rules --dir policies";
+const PROTECT: &str = "promote statefulset-api-ingress -n shop --protect --accept window,new-rules,monitor,unseen --dir policies";
 
 /// The recording has one client of `api`. Only the objects show that it is a webhook too.
 fn with_webhook() -> Environment {
@@ -23,40 +22,38 @@ fn with_webhook() -> Environment {
 }
 
 #[rstest]
-#[case::promote(PROTECT, 1)]
-#[case::export("export --assume-protect --dir policies", 0)]
-#[case::export_to_folder("export --assume-protect --form wnp --output-dir out --dir policies", 0)]
-fn a_declared_call_that_would_be_blocked_is_named(#[case] command: &str, #[case] code: i32) {
+#[case::promote(PROTECT)]
+#[case::export("export --assume-protect --dir policies")]
+#[case::export_to_folder("export --assume-protect --form wnp --output-dir out --dir policies")]
+fn a_declared_call_that_would_be_blocked_stops_the_command(#[case] command: &str) {
     let run = with_webhook().run(command);
-    assert!(
-        run.code == code && run.to_string().contains("validatingwebhookconfiguration/check"),
-        "{run}"
-    );
+    assert!(run.code == 1 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
 }
 
 #[test]
-fn resuming_names_it_too() {
+fn it_stops_resuming_too() {
     let environment = with_webhook();
     environment.run_ok(&format!("{PROTECT} --accept declared"));
     environment.run_ok("demote --suspend statefulset-api-ingress -n shop --dir policies");
     let run = environment.run("promote --resume statefulset-api-ingress -n shop --dir policies");
-    assert!(run.code == 0 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
+    assert!(run.code == 1 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
 }
 
 #[test]
-fn an_export_names_the_recorded_connections_that_it_blocks() {
+fn an_export_asks_about_the_recorded_connections_that_it_would_block() {
     let run = Environment::with_proposals()
-        .run("export deployment/web -n shop --assume-protect --dir policies");
+        .run("export --form native deployment/web -n shop --assume-protect --dir policies");
     insta::assert_snapshot!(run.stderr, @"
-    warning: shop/deployment-web-egress fails the preflight
-      uncovered: 2 (api.example.com 443/TCP external [c7e1eb683], db 9999/TCP never answered [cc51c3553])
-      recorded connections that would be denied: 8, all of them listed as uncovered
-      - shop/web -> api.example.com(203.0.113.7) 443/TCP, 3 times
-      - shop/web -> api.example.com(203.0.113.8) 443/TCP, 2 times
-      - shop/web -> api.example.com(203.0.113.9) 443/TCP, 3 times
-    warning: shop/deployment-web-ingress fails the preflight
-      no rules: everything would be denied
-      uncovered: 1 (n2 8080/TCP never answered [c439ee66b])
+    Connections that would be blocked, and that nobody has decided:
+      c439ee66b  node/n2 -> shop/deployment/web 8080/TCP: tried 4 times, never answered
+        allow it for all nodes: kubectl netenf allow c439ee66b -n shop --dir policies
+      c7e1eb683  shop/deployment/web -> external/api.example.com 443/TCP: seen 8 times
+        allow it by its name: kubectl netenf allow c7e1eb683 -n shop --dir policies
+      cc51c3553  shop/deployment/web -> shop/statefulset/db 9999/TCP: tried 1 time, never answered
+        allow it: kubectl netenf allow cc51c3553 -n shop --dir policies
+      to keep one blocked: kubectl netenf ack ID --reason unwanted -n shop --dir policies
+    error: nothing was exported: 3 undecided connections
+    hint: follow the steps above, and repeat the command
     ");
 }
 
@@ -80,7 +77,10 @@ fn an_emptied_file_stops_the_preflight_and_not_allow() {
     environment.write("state.yaml", "");
     let run = environment.run("allow uv1v9c5 --dir policies");
     assert!(run.code == 0 && run.stderr.contains("cannot be read"), "{run}");
-    assert_eq!(environment.run("promote --all -A --protect --dir policies").code, 3);
+    assert_eq!(
+        environment.run("promote --all -A --protect --accept monitor,unseen --dir policies").code,
+        3
+    );
 }
 
 #[rstest]
@@ -95,7 +95,7 @@ fn an_object_that_cannot_be_read_fails_the_preflight(#[case] rest: &str) {
     environment.run_ok(&format!("{PROTECT} --dry-run"));
     environment.write("objects.yaml", environment.read("objects.yaml") + rest);
     let run = environment.run(PROTECT);
-    assert!(run.code == 1 && run.stdout.contains("objects that could not be read: 1"), "{run}");
+    assert!(run.code == 1 && run.stderr.contains("objects that could not be read: 1"), "{run}");
     environment.run_ok(&format!("{PROTECT} --accept unread"));
 }
 
@@ -109,7 +109,15 @@ fn the_hint_for_a_monitor_admits_only_the_scraper() {
    spec: {selector: {matchLabels: {app: api}}, podMetricsEndpoints: [{targetPort: 8080}]}}";
     environment.write("objects.yaml", environment.read("objects.yaml") + more);
     let run = environment.run(PROTECT);
-    assert!(run.stdout.contains(r#"{"matchLabels":{"app":"prometheus"}}"#), "{run}");
+    let (_, advice) = run.stderr.split_once("allow it: kubectl netenf ").unwrap();
+    environment.run_ok(advice.lines().next().unwrap());
+    let is_allowed = |client: &str| {
+        let ends = format!("--from {client} --to shop/sts/api:8080");
+        environment.is_allowed(&format!(
+            "{ends} --assume-protect --cluster-state objects.yaml --dir policies"
+        ))
+    };
+    assert!(is_allowed("monitoring/deploy/prometheus") && !is_allowed("192.0.2.7"));
 }
 
 #[test]

@@ -51,7 +51,7 @@ proptest! {
     #[ignore = "slow; `make test-slow` runs it"]
     fn derived_policies_allow_the_call(cluster in clusters(), form in select(&["native", "protect"][..])) {
         let environment = cluster.write();
-        let command = format!("derive -f objects.json --namespaces shop --form {form} --enforcer {}", cluster.enforcer);
+        let command = format!("derive -f objects.json --namespaces shop --scope workload --accept uncovered --form {form} --enforcer {}", cluster.enforcer);
         environment.write("derived.yaml", environment.run_ok(&command));
         cluster.assert_allowed(&environment, "-f derived.yaml");
     }
@@ -80,19 +80,19 @@ proptest! {
         for id in environment.run_ok("violations -o name --dir policies").lines() {
             environment.run_ok(&format!("allow {id} --dir policies"));
         }
-        environment.write("allowed.yaml", environment.run_ok("export closed -n shop --assume-protect --dir policies"));
+        environment.write("allowed.yaml", environment.run_ok("export --form native closed -n shop --assume-protect --accept window,new-rules,dns,linkerd,sidecar,ambient,enforcer,host-network --dir policies"));
         cluster.assert_allowed(&environment, "-f allowed.yaml");
     }
 }
 
 #[test]
-fn derived_policies_pass_their_own_comparison_in_a_mesh() {
+fn derived_policies_pass_the_audit_in_a_mesh() {
     let environment = Environment::with_testdata("derive/ambient");
-    let command = "derive -f store.yaml -f front.yaml --enforcer kube-router";
+    let command = "derive -f store.yaml -f front.yaml --enforcer kube-router --scope workload --accept uncovered";
     let policies = environment.run_ok(command);
     assert!(policies.contains("169.254.7.127/32"), "probes have no rule: {policies}");
     environment.write("derived.yaml", policies);
-    environment.run_ok(&format!("{command} --against derived.yaml --fail-on blocked"));
+    assert_no_call_is_denied(&environment);
 }
 
 #[test]
@@ -101,10 +101,15 @@ fn a_caller_among_the_objects_of_the_cluster_gets_a_rule() {
     let command = "derive -f store.yaml --enforcer kube-router";
     environment.write(
         "derived.yaml",
-        environment.run_ok(&format!("{command} --cluster-state front.yaml --scope application")),
+        environment.run_ok(&format!("{command} --cluster-state front.yaml")),
     );
-    environment
-        .run_ok(&format!("{command} -f front.yaml --against derived.yaml --fail-on blocked"));
+    assert_no_call_is_denied(&environment);
+}
+
+fn assert_no_call_is_denied(environment: &Environment) {
+    let audit = environment.run_ok("audit -f store.yaml -f front.yaml -f derived.yaml --all");
+    assert!(audit.contains("protected"), "{audit}");
+    assert!(!audit.contains("denied-connection"), "{audit}");
 }
 
 #[test]
@@ -118,10 +123,10 @@ fn a_call_that_no_rule_can_allow_is_named() {
     };
     let environment = cluster.write();
     environment.write("objects.json", environment.read("objects.json").replace("10.96.0.20", ""));
-    let run = environment.run("derive -f objects.json --enforcer aws-vpc-cni");
+    let run = environment.run("derive -f objects.json --enforcer aws-vpc-cni --scope workload");
     assert!(
         run.code == 1
-            && run.stderr.contains("policies deny shop/statefulset/web -> shop/statefulset/api"),
+            && run.stderr.contains("policies deny: shop/statefulset/web -> shop/statefulset/api"),
         "{run}"
     );
 }
@@ -138,8 +143,10 @@ fn the_pods_of_an_operator_are_in_the_mesh_of_their_namespace(
         "{{apiVersion: v1, kind: Namespace, metadata: {{name: shop, {mark}}}}}\n---\n\
          {{apiVersion: postgresql.cnpg.io/v1, kind: Cluster, metadata: {{name: db, namespace: shop}}}}"
     );
-    let run =
-        Environment::new().run_with_input("derive -f - --enforcer calico", manifests.as_bytes());
+    let run = Environment::new().run_with_input(
+        "derive -f - --enforcer calico --scope workload --accept uncovered",
+        manifests.as_bytes(),
+    );
     assert!(run.code == 0 && ports.iter().all(|port| run.stdout.contains(port)), "{run}");
 }
 
@@ -192,7 +199,7 @@ impl Cluster {
     /// The hints of the checks about calls.
     fn hints(&self, environment: &Environment) -> Vec<String> {
         let run = environment.run(&format!(
-            "promote closed -n shop --protect --dry-run --dir policies {} -o json",
+            "promote closed -n shop --protect --accept monitor --dry-run --dir policies {} -o json",
             self.flags()
         ));
         let output: Value = run.stdout.parse().unwrap();

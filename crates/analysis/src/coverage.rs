@@ -13,8 +13,10 @@ use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::gap::is_ongoing;
 use netenf_proposals::lifecycle::Resource;
 
+mod recorded_input;
 mod recorded_time;
 
+pub use recorded_input::RecordedInput;
 pub use recorded_time::RecordedTime;
 
 /// The most parts that a line names.
@@ -27,6 +29,8 @@ pub struct Coverage {
     pub time: RecordedTime,
     /// What was left out during that time.
     pub unwatched: BTreeSet<Unwatched>,
+    /// The recordings with lines that could not be read, and may have been its flows.
+    pub unreadable: Vec<RecordedInput>,
 }
 
 /// A part of a workload's traffic that nobody watches. Its connections get no rule and no violation.

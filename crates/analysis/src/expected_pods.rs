@@ -30,12 +30,12 @@ impl<'a> ExpectedPods<'a> {
     }
 
     /// Prepares an endpoint for [`Self::allowed_between`].
-    pub fn prepare(&self, direction: Direction, endpoint: &Endpoint) -> Compiled {
+    fn prepare(&self, direction: Direction, endpoint: &Endpoint) -> Compiled {
         self.side(direction).prepare(self.complete(endpoint))
     }
 
     /// What one direction allows between two endpoints that are prepared for it, on any route.
-    pub fn allowed_between(
+    fn allowed_between(
         &self,
         direction: Direction,
         [client, server]: [&Compiled; 2],

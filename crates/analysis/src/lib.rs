@@ -3,6 +3,7 @@
 //! Everything here is pure: the cluster's index, the policies and the observed traffic are
 //! arguments.
 
+pub mod boundary;
 pub mod coverage;
 pub mod denied_traffic;
 pub mod endpoint;

@@ -26,6 +26,7 @@ mod named_peer;
 mod narrower_policy;
 mod open;
 mod outlook;
+mod pool;
 mod recorded_workloads;
 mod selectors;
 mod stale;
@@ -40,7 +41,8 @@ mod workload;
 pub use crate::coverage::RecordedTime;
 pub use crate::unchecked::Certainty;
 pub use blind_spots::{
-    LiveSource, check_unread, find_blind_spots, merge_restart_hints, restart_command,
+    LiveSource, UnreadableRecord, check_unread, find_blind_spots, merge_restart_hints,
+    restart_command,
 };
 pub use check_name::CheckName;
 pub use cluster::ClusterChecks;
@@ -50,6 +52,7 @@ pub use named_peer::peer_of_pattern;
 pub use narrower_policy::find_cut_connections;
 pub(crate) use open::PUBLIC_ADDRESS;
 pub use outlook::{DeniedDeclaration, KnownConnections, Outlook};
+pub use pool::find_idle_pool;
 pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
@@ -74,11 +77,39 @@ pub struct Check {
 }
 
 impl Check {
+    /// A check that fails, unless the user accepts it by name.
+    pub fn failed(name: CheckName, message: impl Into<String>, hint: impl Into<Advice>) -> Self {
+        item(name, CheckResult::Fail, message.into()).with_hint(hint)
+    }
+
+    /// The same with the number of `details` after its message; `None` without any.
+    pub fn listing(
+        name: CheckName,
+        message: &str,
+        details: Vec<String>,
+        hint: impl Into<Advice>,
+    ) -> Option<Self> {
+        Some(cluster::finding(name, message, details)?.with_hint(hint))
+    }
+
+    /// Adds the next step, and the flag that accepts the check instead.
+    fn with_hint(self, hint: impl Into<Advice>) -> Self {
+        let mut hint = hint.into();
+        if CheckName::ACCEPTED_BY_NAME.contains(&self.name) {
+            hint = hint.or_accept(self.name.label());
+        }
+        Self { hint: Some(hint), ..self }
+    }
+
+    fn into_note(self) -> Self {
+        Self { result: CheckResult::Note, hint: None, ..self }
+    }
+
     /// The result as a word for people.
     pub fn result_word(&self) -> &'static str {
         match (self.result, self.name) {
             (CheckResult::Pass, _) => "pass",
-            (CheckResult::Warn, _) => "warn",
+            (CheckResult::Note, _) => "note",
             (CheckResult::Fail, _) => "FAIL",
             // Somebody has chosen to block these connections. "Accepted" would sound like allowed.
             (CheckResult::Accepted, CheckName::Uncovered) => "decided",
@@ -92,8 +123,8 @@ impl Check {
 pub enum CheckResult {
     /// It passed.
     Pass,
-    /// It could not be decided, or there is something to know.
-    Warn,
+    /// It passed, and its message belongs to the result. It names no cut and no opening.
+    Note,
     /// It failed.
     Fail,
     /// It failed, and the user accepted it by name.
@@ -119,10 +150,8 @@ pub struct PreflightInput<'a> {
     pub dns: Option<&'a DnsTarget>,
     /// The egress rules of all policies after the promotion; `None` if the object decides alone.
     pub egress: Option<&'a Reachability>,
-    /// The values of `--cluster-state`, which hints repeat.
-    pub cluster_state: &'a [String],
-    /// The other flags that hints repeat.
-    pub other_flags: &'a [String],
+    /// Whether the user has named files with the cluster's objects.
+    pub has_files: bool,
     /// Whether an agent learned the traffic, so that hints do not ask for recordings.
     pub is_live: bool,
     /// The enforcer of the cluster, which a folder alone does not show.
@@ -157,6 +186,7 @@ pub fn run_checks(input: &PreflightInput<'_>, requirements: &Requirements) -> Ve
         traffic(input),
         enforcer(input),
     ];
+    items.extend(traffic::allowed_by_others(input));
     items.extend(traffic::unexpected_denials(input.object));
     items.extend(extended::check(input));
     items.extend(unchecked(input));
@@ -191,7 +221,7 @@ pub fn accept_failures(items: &mut [Check], requirements: &Requirements) {
     for item in items {
         let is_accepted = requirements.accept.contains(&item.name)
             && CheckName::ACCEPTED_BY_NAME.contains(&item.name);
-        if is_accepted && (item.result == CheckResult::Fail || item.name.warns()) {
+        if is_accepted && item.result == CheckResult::Fail {
             item.result = CheckResult::Accepted;
         }
     }
@@ -212,16 +242,14 @@ fn item(name: CheckName, result: CheckResult, message: String) -> Check {
 }
 
 fn has_no_objects(input: &PreflightInput<'_>) -> bool {
-    !input.is_live && input.cluster_state.is_empty() && input.index.is_empty()
+    !input.is_live && !input.has_files && input.index.is_empty()
 }
 
-/// Says which checks did not run, if a folder remembers the enforcer and so nothing else does.
+/// Fails for the checks that need the cluster's objects, if there are none.
 fn unchecked(input: &PreflightInput<'_>) -> Option<Check> {
-    let message = "selectors, endpoints and other clients were not checked, because --cluster-state is not specified";
-    if has_no_objects(input) && input.enforcer != Enforcer::Unknown {
-        return Some(item(CheckName::Unseen, CheckResult::Warn, message.to_owned()));
-    }
-    None
+    let message = "selectors, endpoints and other clients were not checked";
+    let hint = "give the cluster's objects with --cluster-state";
+    has_no_objects(input).then(|| Check::failed(CheckName::Unseen, message, hint))
 }
 
 fn enforcer(input: &PreflightInput<'_>) -> Check {
@@ -248,11 +276,12 @@ fn enforcer(input: &PreflightInput<'_>) -> Check {
             return failure(CheckName::Enforcer, format!("no enforcer: {why}"), hint);
         }
         Enforcer::Unknown if has_no_objects(input) => {
-            (CheckResult::Warn, "unknown, because --cluster-state is not specified")
+            (CheckResult::Note, "unknown, because --cluster-state is not specified")
         }
-        Enforcer::Unknown => {
-            (CheckResult::Warn, "the objects contain no network plugin known to enforce policies")
-        }
+        Enforcer::Unknown => (
+            CheckResult::Note,
+            "unknown, because the objects have no network plugin that netenf knows",
+        ),
     };
     item(CheckName::Enforcer, result, format!("enforcer: {finding}"))
 }

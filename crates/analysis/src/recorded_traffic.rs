@@ -15,10 +15,10 @@ use netenf_policy::{PodEndpoint, Selector};
 use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 
-use crate::coverage::{self, Coverage, RecordedTime};
+use crate::coverage::{self, Coverage, RecordedInput, RecordedTime};
 use crate::fit::lacks_namespace;
-use crate::preflight::{DeclaredConnection, LiveSource, Outage};
-use crate::unchecked::UncheckedConnection;
+use crate::preflight::{DeclaredConnection, LiveSource, Outage, UnreadableRecord};
+use crate::unchecked::{UncheckedConnection, UnreadAddress};
 
 mod difference;
 pub(crate) mod evidence;
@@ -64,12 +64,18 @@ pub struct RecordedTraffic {
     pub active: BTreeMap<String, RecordedTime>,
     /// Whether no connection was dropped at a limit.
     pub is_complete: bool,
+    /// Whether it is of a cluster whose `FlowSource` could not be read.
+    pub is_source_unread: bool,
     /// The connections that the cluster's objects declare. Only a preflight reads them.
     pub declared: Vec<DeclaredConnection>,
     /// The declared connections of which an end or the port is unknown.
     pub unchecked: Vec<UncheckedConnection>,
+    /// The Secrets and `ConfigMaps` that were not read, and that may hold addresses.
+    pub unread_addresses: Vec<UnreadAddress>,
     /// The objects that could not be read, so that what they declare is unknown.
     pub unread: Vec<String>,
+    /// The recordings of a folder with flows that could not be read.
+    pub unreadable: Vec<RecordedInput>,
     /// The agent's source, for a preflight on a cluster.
     pub source: Option<LiveSource>,
     /// The scrapers and ingress controllers, which find their targets while they run.
@@ -133,7 +139,10 @@ impl RecordedTraffic {
             active: BTreeMap::new(),
             declared: Vec::new(),
             unchecked: Vec::new(),
+            is_source_unread: false,
+            unread_addresses: Vec::new(),
             unread: Vec::new(),
+            unreadable: Vec::new(),
             source: None,
             discovering: BTreeSet::new(),
             release: None,
@@ -192,6 +201,11 @@ impl RecordedTraffic {
         self.source = Some(LiveSource {
             silence: last.map(|last| now.as_second() - last),
             outage: Outage::new(status, now),
+            unreadable: status.last_unreadable.as_ref().map(|time| UnreadableRecord {
+                time: time.0,
+                age: now.as_second() - time.0.as_second(),
+                reason: status.unreadable_sample.clone(),
+            }),
             without_success: status
                 .last_successful_flow
                 .as_ref()
@@ -202,7 +216,12 @@ impl RecordedTraffic {
 
     /// What was watched of the workload and the direction of an object.
     pub fn coverage_of(&self, object: &Resource) -> Coverage {
+        let namespace = object.metadata().namespace.as_ref();
+        let is_about_object = |input: &&RecordedInput| {
+            input.namespace.is_none() || input.namespace.as_ref() == namespace
+        };
         Coverage {
+            unreadable: self.unreadable.iter().filter(is_about_object).cloned().collect(),
             time: self.timeline.time_of(object),
             unwatched: coverage::unwatched(&self.index, object),
         }

@@ -58,6 +58,21 @@ pub struct UncheckedConnection {
     pub fix: &'static str,
 }
 
+/// A Secret or `ConfigMap` that was not read, and from which a workload may take an address.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub struct UnreadAddress {
+    /// The workload.
+    pub workload: Workload,
+    /// `Secret` or `ConfigMap`.
+    pub kind: &'static str,
+    /// The name of that object.
+    pub name: String,
+    /// The variable, if the workload reads one key and not the whole object.
+    pub variable: Option<String>,
+    /// The field of the workload that refers to the object.
+    pub path: String,
+}
+
 /// What the objects declare about pods that they do not show.
 #[derive(Debug, Default)]
 pub struct Unseen {

@@ -105,6 +105,9 @@ pub struct FlowSourceStatus {
     pub unreadable: i64,
     /// What is wrong with the latest unreadable record.
     pub unreadable_sample: String,
+    /// When the source last sent a record that may have been a flow, and could not be understood.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub last_unreadable: Option<Time>,
     /// The first 100 nodes whose flows are missing.
     pub unavailable_nodes: Vec<String>,
     /// Whether node agents list the open connections of pods, beside the provider.

@@ -13,6 +13,10 @@ use crate::options::Options;
 use crate::peer::WorkloadId;
 use crate::workload::{Origin, Workload};
 
+pub(crate) mod closed_pods;
+
+pub use closed_pods::ClosedPods;
+
 /// The labels that name a release.
 const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
 
@@ -42,6 +46,8 @@ pub struct Application {
     pub(crate) selectors: Vec<Selector>,
     /// The further peers without which the enforcer would keep the addresses of its Services closed.
     pub(crate) services: BTreeSet<Selector>,
+    /// The pods that its boundary leaves out.
+    pub closed: Vec<ClosedPods>,
 }
 
 impl Application {
@@ -90,6 +96,7 @@ pub(crate) fn find(
             has_created_pods: growing.contains(namespace),
             selectors,
             services: BTreeSet::new(),
+            closed: Vec::new(),
         };
         let has_unassigned_pods = groups.contains_key("")
             || all.iter().any(|workload| workload.selector.is_empty())

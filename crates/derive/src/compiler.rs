@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use netenf_analysis::unchecked::UnroutableCall;
+use netenf_analysis::unchecked::{UnreadAddress, UnroutableCall};
 use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
 use crate::application::Application;
 use crate::document::Document;
 use crate::edge::{Confidence, Evidence};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::options::Options;
 use crate::peer::{Binding, EdgeEnd, Symbol, Unknown, WorkloadId, describe, describe_labels};
@@ -40,6 +40,7 @@ pub(crate) struct Compiler<'a, 'b> {
     gaps: Vec<Gap>,
     pub(crate) unseen_calls: Edges,
     pub(crate) unroutable: BTreeSet<UnroutableCall>,
+    pub(crate) unread_addresses: BTreeSet<UnreadAddress>,
     pub(crate) applications: Vec<Application>,
     /// The ports and unknown peers for which an intent says that nothing is missing.
     pub(crate) ignored: BTreeSet<(WorkloadId, String)>,
@@ -70,6 +71,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
             gaps: Vec::new(),
             unseen_calls: Edges::new(),
             unroutable: BTreeSet::new(),
+            unread_addresses: BTreeSet::new(),
             applications: Vec::new(),
             ignored: BTreeSet::new(),
             public_hosts: BTreeSet::new(),
@@ -140,6 +142,17 @@ impl<'a, 'b> Compiler<'a, 'b> {
         self.findings.insert(Finding::new(kind, subject, message));
     }
 
+    /// Like [`Self::report`], for a finding that puts only some connections at risk.
+    pub(crate) fn report_risk(
+        &mut self,
+        risk: Risk,
+        kind: FindingKind,
+        subject: impl fmt::Display,
+        message: impl Into<String>,
+    ) {
+        self.findings.insert(Finding::new(kind, subject, message).with_risk(risk));
+    }
+
     /// Adds the edges from `source` to what stands behind a Service.
     pub(crate) fn connect(
         &mut self,
@@ -202,7 +215,7 @@ impl<'a, 'b> Compiler<'a, 'b> {
         }
         let message =
             format!("the externalName of {} leads to no Service; correct it", service.describe());
-        self.report(FindingKind::Dangling, source, message);
+        self.report_risk(Risk::Egress, FindingKind::Dangling, source, message);
         Vec::new()
     }
 
@@ -268,7 +281,8 @@ impl<'a, 'b> Compiler<'a, 'b> {
                 // Another controller may add the endpoints.
                 self.add_gap(source, Unknown::Host(service.describe()), None, evidence, finding);
             } else {
-                self.findings.insert(finding);
+                // The call fails without any policy too.
+                self.findings.insert(finding.with_risk(Risk::None));
             }
         }
         found

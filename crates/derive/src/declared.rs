@@ -9,7 +9,9 @@ use netenf_analysis::connection::restricted_probes;
 use netenf_analysis::endpoint::{EndpointPattern, endpoint_name};
 use netenf_analysis::preflight::{Certainty, DeclaredConnection, Host, control_plane_calls};
 use netenf_analysis::query::qualified_name;
-use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind, UnroutableCall, Unseen};
+use netenf_analysis::unchecked::{
+    UncheckedConnection, UncheckedKind, UnreadAddress, UnroutableCall, Unseen,
+};
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_objects::object::{Detail, RawEntry, may_declare, read_documents, take_items};
@@ -63,6 +65,8 @@ pub struct Declared {
     pub unseen: Unseen,
     /// The calls that reach no pod, whatever the policies are.
     pub unroutable: BTreeSet<UnroutableCall>,
+    /// The Secrets and ConfigMaps from which workloads may take addresses, and that were not read.
+    pub unread_addresses: Vec<UnreadAddress>,
     /// The scrapers and ingress controllers.
     pub discovering: BTreeSet<Workload>,
 }
@@ -223,6 +227,7 @@ impl Declarations {
             declared.discovering = questions::discovering(&derivation, index);
         }
         declared.unseen = ends.unseen;
+        declared.unread_addresses = derivation.unread_addresses;
         declared.unroutable = derivation.unroutable;
         declared.unroutable.retain(|call| call.is_confirmed_by(index));
         declared
@@ -363,7 +368,7 @@ fn probes(index: &Index, workload: &Workload) -> impl Iterator<Item = UncheckedC
         kind: UncheckedKind::Mesh,
         workload: workload.clone(),
         direction: Direction::Ingress,
-        ports: crate::audit::to_set(Some(crate::Port::tcp(port))),
+        ports: crate::verdicts::to_set(Some(crate::Port::tcp(port))),
         text: format!("{} -> {} {port}/TCP", endpoint_name(&client), qualified_name(workload)),
         stand_ins: vec![client],
         names: Vec::new(),
@@ -393,7 +398,7 @@ fn unchecked_connections(
     edge: &Edge,
     kind: UncheckedKind,
 ) -> Vec<UncheckedConnection> {
-    let mut ports = crate::audit::to_set(edge.port);
+    let mut ports = crate::verdicts::to_set(edge.port);
     let fix = match edge.port {
         _ if kind == UncheckedKind::Mesh => "the mesh needs it, so allow this port",
         _ if kind == UncheckedKind::Guess => "this is a guess; see kubectl netenf derive --explain",
@@ -421,7 +426,7 @@ fn unchecked_connections(
             [peer]
                 .into_iter()
                 .chain(any_pod)
-                .find_map(|end| crate::audit::endpoints(derivation, end))
+                .find_map(|end| crate::verdicts::endpoints(derivation, end))
                 .unwrap_or_default()
         };
         let (workload, ports, text) = (workload.clone(), ports.clone(), edge.to_string());

@@ -33,7 +33,7 @@ pub struct Derivation<'a> {
     pub applications: Vec<Application>,
     /// Their workloads that may reach the internet.
     pub internet: BTreeSet<WorkloadId>,
-    /// The gaps that the open inside of an application covers. Only proposals list them.
+    /// The gaps that the policies cannot cut, such as those inside an application. Only proposals list them.
     pub(crate) inner_gaps: Vec<Edge>,
     /// What the network needs besides the edges, each with the direction that needs it.
     pub(crate) hops: Vec<(netenf_api::Direction, Edge)>,
@@ -48,6 +48,8 @@ pub struct Derivation<'a> {
     /// not known.
     pub(crate) unseen_calls: Vec<Edge>,
     pub(crate) unroutable: BTreeSet<netenf_analysis::unchecked::UnroutableCall>,
+    /// The Secrets and ConfigMaps that may have addresses, and that are not among the manifests.
+    pub unread_addresses: Vec<netenf_analysis::unchecked::UnreadAddress>,
     /// What a person should check, the most severe first.
     pub findings: Vec<Finding>,
     /// The number of objects of each kind that no rule reads.
@@ -78,6 +80,11 @@ impl<'a> Derivation<'a> {
             !matches!(gap.destination, EdgeEnd::Unknown(Unknown::Host(_)))
                 || asked.insert((&gap.destination, &gap.evidence))
         })
+    }
+
+    /// Whether the policies of the chosen scope and directions may be wrong because of `finding`.
+    pub fn is_gap(&self, finding: &Finding) -> bool {
+        finding.risk.matters(&self.options, &self.applications)
     }
 
     /// Whether there is a finding of this kind.

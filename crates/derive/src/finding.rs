@@ -4,6 +4,10 @@ use std::fmt;
 
 use serde::Serialize;
 
+use crate::application::Application;
+use crate::options::{Options, Scope};
+use crate::peer::{Symbol, WorkloadId};
+
 /// Something that a person should check before the policies are enforced.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Finding {
@@ -23,6 +27,29 @@ pub struct Finding {
     /// The end of the message, if it has an item.
     #[serde(skip)]
     pub next_step: Option<String>,
+    /// What policies may get wrong because of it.
+    #[serde(skip)]
+    pub risk: Risk,
+    /// It is settled once an intent of this workload names this peer.
+    #[serde(skip)]
+    pub(crate) answer: Option<(WorkloadId, Symbol)>,
+}
+
+/// The connections that are at risk because of a finding.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Risk {
+    /// None that a policy decides.
+    None,
+    /// Those within one application.
+    Inside,
+    /// Those to a server that gets no policy.
+    Egress,
+    /// Those to an unknown server, which may be any workload of the manifests.
+    UnknownServer,
+    /// Any, also those from outside an application.
+    Any,
+    /// Another policy allows what the rules of a workload deny.
+    Opening,
 }
 
 /// The kinds of findings, the most severe first.
@@ -74,7 +101,17 @@ impl Finding {
             item: String::new(),
             lacks_client: false,
             next_step: None,
+            risk: if kind.is_grave() { Risk::Any } else { Risk::None },
+            answer: None,
         }
+    }
+
+    pub(crate) fn with_risk(self, risk: Risk) -> Self {
+        Self { risk, ..self }
+    }
+
+    pub(crate) fn answered_by(self, workload: &WorkloadId, peer: Symbol) -> Self {
+        Self { answer: Some((workload.clone(), peer)), ..self }
     }
 
     pub(crate) fn about(self, item: impl Into<String>, next_step: &str) -> Self {
@@ -85,6 +122,22 @@ impl Finding {
     /// The text that it shares with its repeats.
     pub fn common_text(&self) -> &str {
         self.next_step.as_deref().unwrap_or(&self.message)
+    }
+}
+
+// === impl Risk ===
+
+impl Risk {
+    /// Whether the policies of the chosen scope and directions decide about these connections.
+    pub(crate) fn matters(self, options: &Options, applications: &[Application]) -> bool {
+        let is_narrow = options.scope == Scope::Workload;
+        match self {
+            Self::None => false,
+            Self::Inside | Self::Opening => is_narrow,
+            Self::Egress => options.closes_egress(),
+            Self::UnknownServer => is_narrow || options.closes_egress() || applications.len() > 1,
+            Self::Any => true,
+        }
     }
 }
 

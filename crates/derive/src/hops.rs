@@ -11,12 +11,12 @@ use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::render;
 
-use crate::audit::endpoints;
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Evidence, Rule};
 use crate::finding::{Finding, FindingKind};
 use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
+use crate::verdicts::endpoints;
 
 /// Collects the hops of all connections.
 struct Hops<'a> {

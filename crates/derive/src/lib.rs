@@ -15,7 +15,6 @@
 
 mod address;
 mod application;
-pub mod audit;
 pub mod backend;
 mod cilium;
 mod compiler;
@@ -41,14 +40,15 @@ mod rules;
 pub mod running;
 mod service;
 mod setting;
+pub mod verdicts;
 mod workload;
 
-pub use application::Application;
+pub use application::{Application, ClosedPods};
 pub use derivation::Derivation;
 pub use document::{Document, Documents};
 pub use edge::{Confidence, Edge, Evidence, Rule};
 pub use enforcer::NoEnforcer;
-pub use finding::{Finding, FindingKind};
+pub use finding::{Finding, FindingKind, Risk};
 pub use netenf_objects::{Language, Plugin};
 pub use options::{DefaultDeny, Hints, Options, Scope, UnknownClients};
 pub use peer::{Binding, EdgeEnd, InvalidPeer, Symbol, Unknown, WorkloadId};

@@ -105,6 +105,13 @@ impl Default for Options {
     }
 }
 
+impl Options {
+    /// Whether egress gets policies.
+    pub fn closes_egress(&self) -> bool {
+        self.default_deny.directions().contains(&Direction::Egress)
+    }
+}
+
 // === impl DefaultDeny ===
 
 impl DefaultDeny {

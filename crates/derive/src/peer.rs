@@ -202,9 +202,8 @@ impl Symbol {
             Self::ApiServer => "10.0.0.1:6443",
             Self::Monitoring => "namespace/monitoring",
             Self::IngressController | Self::CiliumIngress => "namespace/ingress-nginx",
-            Self::WebhookClients | Self::Nodes | Self::NodePortClients | Self::InternalClients => {
-                "10.0.0.0/16"
-            }
+            Self::NodePortClients => "world",
+            Self::WebhookClients | Self::Nodes | Self::InternalClients => "10.0.0.0/16",
         }
     }
 }

@@ -15,6 +15,7 @@ use netenf_proposals::render::learned_direction;
 use crate::cilium;
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
+use crate::options::{DefaultDeny, Scope};
 use crate::peer::{EdgeEnd, Symbol};
 use crate::port::Port;
 use crate::workload::{Origin, Workload};
@@ -47,6 +48,18 @@ pub(crate) struct Allowed<'a> {
     pub(crate) edge: &'a Edge,
     pub(crate) peer: &'a EdgeEnd,
     pub(crate) target: Target,
+    pub(crate) reach: Reach,
+}
+
+/// The pods and ports that a rule is for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Reach {
+    /// All ports of all pods behind a boundary.
+    AllPorts,
+    /// The port of its edge, at all pods behind a boundary.
+    Boundary,
+    /// The port of its edge, at its workload.
+    Workload,
 }
 
 /// What the policies are written as.
@@ -84,15 +97,21 @@ impl<'a> Derivation<'a> {
     }
 
     fn assemble(&'a self, form: Form) -> Vec<Policy<'a>> {
+        let is_narrow = form == Form::Proposal;
+        // Proposals block nothing, and a later step may close the other direction.
+        let directions = if is_narrow && self.options.scope == Scope::Application {
+            DefaultDeny::Both.directions()
+        } else {
+            self.options.default_deny.directions()
+        };
         let mut policies = BTreeMap::new();
         for workload in self.workloads.values().filter(|workload| workload.is_managed) {
-            for &direction in self.options.default_deny.directions() {
+            for &direction in directions {
                 let policy =
                     Policy { workload, direction, uncovered: Vec::new(), allowed: Vec::new() };
                 policies.insert((&workload.id, direction), policy);
             }
         }
-        let is_narrow = form == Form::Proposal;
         let edges =
             self.edges.iter().filter(|edge| is_narrow || !self.needs_no_boundary_rule(edge));
         for edge in edges.chain(&self.gaps).chain(self.inner_gaps.iter().filter(|_| is_narrow)) {
@@ -129,6 +148,7 @@ impl<'a> Derivation<'a> {
         for policy in policies.values_mut() {
             policy.uncovered.retain(|item| !self.is_of_test(item.edge));
         }
+        policies.retain(|_, policy| is_narrow || self.admit(policy));
         policies.into_values().filter(is_needed).collect()
     }
 
@@ -161,6 +181,7 @@ impl<'a> Derivation<'a> {
                     edge,
                     peer,
                     target,
+                    reach: Reach::Workload,
                 })),
                 Err(UncoveredReason::External)
                     if matches!(edge.destination, EdgeEnd::DomainName(_))
@@ -179,7 +200,9 @@ impl<'a> Derivation<'a> {
         {
             let peer = &NODES;
             match self.extended_target(policy, peer, form).map(Target::Extended) {
-                Some(target) => policy.allowed.push(Allowed { edge, peer, target }),
+                Some(target) => {
+                    policy.allowed.push(Allowed { edge, peer, target, reach: Reach::Workload });
+                }
                 None => {
                     policy.uncovered.push(Uncovered { edge, peer, reason: UncoveredReason::Node });
                 }
@@ -352,8 +375,9 @@ impl Policy<'_> {
     /// The ports of each peer; none if all are allowed. A port within a range is left out.
     pub(crate) fn rules(&self) -> Vec<TargetRule<'_>> {
         let mut rules: BTreeMap<&Target, BTreeSet<Option<Port>>> = BTreeMap::new();
-        for Allowed { edge, target, .. } in &self.allowed {
+        for Allowed { edge, target, reach, .. } in &self.allowed {
             let ports = match (edge.port, &edge.destination) {
+                _ if *reach == Reach::AllPorts => vec![None],
                 (None, EdgeEnd::Symbol(Symbol::ApiServer)) => Port::API_SERVER.map(Some).to_vec(),
                 (port, _) => vec![port],
             };

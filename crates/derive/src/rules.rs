@@ -71,6 +71,11 @@ pub fn derive<'a>(
     let (mut derivation, mut index) = find_connections(manifests, cluster, options)?;
     index.assume(Some(derivation.enforcer), Some(&options.cluster_domain));
     hops::add(&mut derivation, &index);
+    application::closed_pods::leave_out(
+        &mut derivation,
+        index,
+        cluster.iter().chain(&manifests.objects),
+    );
     Ok(derivation)
 }
 
@@ -107,8 +112,16 @@ pub(crate) fn find_connections<'a>(
     coverage::lower_findings_of_tests(&mut compiler);
 
     let unseen_calls = to_list(std::mem::take(&mut compiler.unseen_calls));
-    let Compiler { edges, bindings, mut findings, ignored, applications, unroutable, .. } =
-        compiler;
+    let Compiler {
+        edges,
+        bindings,
+        mut findings,
+        ignored,
+        applications,
+        unroutable,
+        unread_addresses,
+        ..
+    } = compiler;
     let skipped = skipped_kinds(&inventory);
     findings.extend(inventory.findings.into_iter().chain(manifests.findings.iter().cloned()));
     let derivation = Derivation {
@@ -125,6 +138,7 @@ pub(crate) fn find_connections<'a>(
         gaps: to_list(gaps),
         unseen_calls,
         unroutable,
+        unread_addresses: Vec::from_iter(unread_addresses),
         unrendered,
         ignored,
         bindings,
@@ -181,6 +195,7 @@ fn cluster_phase(compiler: &mut Compiler<'_, '_>) {
     unknown_clients::add(compiler);
     connection::mark_shared(compiler);
     connection::report_unread(compiler);
+    connection::missing::report_objects(compiler);
 }
 
 /// Whether a rule reads the object.

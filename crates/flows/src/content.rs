@@ -55,6 +55,29 @@ pub(crate) fn identify_format(line: &[u8]) -> Result<&'static Format, DecodeErro
     Err(DecodeError::UnknownFormat { seen: Content::detect(line).to_string() })
 }
 
+/// Whether a line that is not in the format of its input may hold a flow: a record of another source,
+/// the end of a record, or damaged data. A message of the recorder or another kind of event holds none.
+pub(crate) fn may_hold_flow(line: &[u8]) -> bool {
+    match Content::detect(line) {
+        Content::Record(_)
+        | Content::SourceText(_)
+        | Content::Binary(_)
+        | Content::CarriageReturns
+        | Content::CsvHeader
+        | Content::JsonArray => true,
+        Content::JsonObject(_) | Content::KubernetesObject(_) => !is_json(line),
+        Content::Text(_) | Content::Yaml => {
+            line.trim_ascii_end().ends_with(b"}") && memmem::find(line, b"\":").is_some()
+        }
+        Content::Empty | Content::Html | Content::KubectlTable => false,
+    }
+}
+
+/// Whether the line is one complete JSON text.
+pub(crate) fn is_json(line: &[u8]) -> bool {
+    serde_json::from_slice::<IgnoredAny>(line).is_ok()
+}
+
 // === impl Content ===
 
 impl Content {

@@ -2,7 +2,8 @@
 //!
 //! Every line is counted once: as a record, blank, ignored (the source wrote it, but not about
 //! flows) or bad (it cannot be decoded). The first bad line is kept with its location and the
-//! reason; in a strict replay it is an error.
+//! reason; in a strict replay it is an error. Each input also counts those of its bad lines that may
+//! have been flows.
 
 mod documents;
 mod error;
@@ -18,7 +19,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 pub use self::error::ReplayError;
 use self::input_reader::{InputPart, InputReader, TextRef};
 pub use self::summary::{InputSummary, Location, Progress, Summary};
-use crate::content::identify_format;
+use crate::content::{identify_format, is_json, may_hold_flow};
 use crate::{Content, Decode, DecodeError, Format, Record, wrapper};
 pub use netenf_input::Input;
 
@@ -90,6 +91,19 @@ struct CurrentInput {
     has_records: bool,
     /// The number of bad lines that had no known format, or another one.
     unrecognized: u64,
+    /// How many of those count as unreadable.
+    unrecognized_flows: u64,
+}
+
+/// What a bad line means for the flows of its input.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Damage {
+    /// It may have been a flow.
+    Unreadable,
+    /// The input ends in it.
+    CutOff,
+    /// It is about something else.
+    Foreign,
 }
 
 /// The result of reading one line.
@@ -200,6 +214,9 @@ impl Replay {
             content: None,
             first_line: reader.first_line(),
             is_abandoned: false,
+            unreadable: 0,
+            first_unreadable: None,
+            cut_off: None,
         });
         self.current = Some(CurrentInput {
             name,
@@ -211,6 +228,7 @@ impl Replay {
             decoded_before: self.decoded(),
             has_records: false,
             unrecognized: 0,
+            unrecognized_flows: 0,
         });
         Ok(true)
     }
@@ -260,13 +278,11 @@ impl Replay {
                 self.summary.blank += 1;
                 Ok(Step::Skipped)
             }
-            InputPart::Bad(reason) => self.count_unreadable(reason),
-            InputPart::Truncated => {
-                if self.summary.first_bad.is_some() {
-                    self.summary.later_truncations.push((current.location(), TRUNCATED));
-                }
-                self.count_unreadable(TRUNCATED.to_owned())
+            InputPart::Bad(reason) if current.reader.is_exhausted() => {
+                self.count_incomplete(reason, Damage::CutOff)
             }
+            InputPart::Bad(reason) => self.count_incomplete(reason, Damage::Unreadable),
+            InputPart::Truncated => self.count_incomplete(TRUNCATED.to_owned(), Damage::CutOff),
             InputPart::End => Ok(Step::End),
         }
     }
@@ -324,6 +340,8 @@ impl Replay {
         current.format = Some(format);
         if let Some(input) = self.summary.inputs.last_mut() {
             input.format = Some(format);
+            input.unreadable -= std::mem::take(&mut current.unrecognized_flows);
+            input.first_unreadable.take_if(|_| input.unreadable == 0);
         }
         let foreign = std::mem::take(&mut current.unrecognized);
         self.foreign += foreign;
@@ -359,8 +377,8 @@ impl Replay {
 
     /// Counts a text that was not read completely.
     #[cold]
-    fn count_unreadable(&mut self, reason: String) -> Result<Step, ReplayError> {
-        self.count_broken(reason)?;
+    fn count_incomplete(&mut self, reason: String, damage: Damage) -> Result<Step, ReplayError> {
+        self.count_broken(reason, damage)?;
         let Some(current) = &mut self.current else { return Ok(Step::End) };
         current.unknown_bytes = current.unknown_bytes.saturating_add(self.options.max_line);
         Ok(if current.is_abandoned() { Step::End } else { Step::Skipped })
@@ -386,6 +404,8 @@ impl Replay {
             self.summary.ignored += 1;
             return Ok(Step::Skipped);
         }
+        let line = current.reader.text(text);
+        let is_cut_off = current.reader.is_exhausted() && !is_json(line);
         match error {
             DecodeError::Foreign => {
                 self.foreign += 1;
@@ -393,32 +413,52 @@ impl Replay {
                 Ok(Step::Skipped)
             }
             DecodeError::WrongFormat { .. } | DecodeError::UnknownFormat { .. } => {
+                let damage = if is_cut_off {
+                    Damage::CutOff
+                } else if may_hold_flow(line) {
+                    Damage::Unreadable
+                } else {
+                    Damage::Foreign
+                };
                 current.unrecognized += 1;
-                self.count_bad(error.to_string())
+                current.unrecognized_flows += u64::from(damage == Damage::Unreadable);
+                self.count_bad(error.to_string(), damage)
             }
             DecodeError::Parse { .. }
             | DecodeError::Message(_)
-            | DecodeError::Incomplete { .. } => self.count_broken(error.to_string()),
+            | DecodeError::Incomplete { .. } => {
+                let damage = if is_cut_off { Damage::CutOff } else { Damage::Unreadable };
+                self.count_broken(error.to_string(), damage)
+            }
         }
     }
 
     /// Counts a text with invalid JSON or an invalid field.
     #[cold]
-    fn count_broken(&mut self, reason: String) -> Result<Step, ReplayError> {
+    fn count_broken(&mut self, reason: String, damage: Damage) -> Result<Step, ReplayError> {
         if let Some(current) = &self.current {
             self.first_broken.get_or_insert_with(|| (current.location(), reason.clone()));
         }
-        self.count_bad(reason)
+        self.count_bad(reason, damage)
     }
 
     /// Counts a bad line. In a strict replay it is an error.
     #[cold]
-    fn count_bad(&mut self, reason: String) -> Result<Step, ReplayError> {
+    fn count_bad(&mut self, reason: String, damage: Damage) -> Result<Step, ReplayError> {
         let Some(current) = &self.current else { return Ok(Step::End) };
         let location = current.location();
         self.summary.bad += 1;
         if self.options.is_strict {
             return Err(ReplayError::Parse { location, reason });
+        }
+
+        match (self.summary.inputs.last_mut(), damage) {
+            (Some(input), Damage::Unreadable) => {
+                input.unreadable += 1;
+                input.first_unreadable.get_or_insert_with(|| (location.line, reason.clone()));
+            }
+            (Some(input), Damage::CutOff) => input.cut_off = Some(location.line),
+            (None, _) | (_, Damage::Foreign) => {}
         }
         self.summary.first_bad.get_or_insert((location, reason));
         Ok(Step::Skipped)

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 
 use netenf_learn::wording::list_some;
-use netenf_policy::{Labels, PodSet, PolicyObject, Selector};
+use netenf_policy::{Direction, Labels, PodSet, PolicyObject, Selector};
 
 use crate::error::FormError;
 use crate::name::DirectionInName;
@@ -73,6 +73,7 @@ pub fn helm(sources: &[Source], chart: &Chart) -> Result<Template, FormError> {
     let difference = describe_difference(&own, others.iter().map(|(policy, _)| policy), &release);
     let (policies, scope) = limit_to_release(own, &release)?;
     let mut policies = shorten(policies, Extent::Whole);
+    rename_boundary(&mut policies, &release);
     name::assign(&mut policies, &BTreeSet::new(), DirectionInName::IfNeeded, |name| {
         release.short_name(name)
     });
@@ -96,6 +97,19 @@ pub fn helm(sources: &[Source], chart: &Chart) -> Result<Template, FormError> {
         difference,
         guess,
     })
+}
+
+/// Takes the name of this release out of the names of a boundary, and puts its inside first.
+fn rename_boundary(policies: &mut [Policy], release: &Release) {
+    for policy in policies.iter_mut().filter(|policy| policy.is_of_application()) {
+        let workload = policy.workloads.first();
+        policy.name = workload
+            .map_or_else(|| "boundary".to_owned(), |workload| release.short_name(&workload.name));
+        if policy.directions == [Direction::Egress] {
+            policy.name.push_str("-egress");
+        }
+    }
+    policies.sort_by_key(|policy| policy.is_of_application() && policy.role == Role::Workload);
 }
 
 fn only_namespace(policies: &[Policy]) -> Result<String, FormError> {

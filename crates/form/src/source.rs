@@ -60,6 +60,11 @@ pub(crate) fn read_all(sources: &[&Source]) -> Result<Vec<Policy>, FormError> {
 // === impl Source ===
 
 impl Source {
+    /// Gives the policy a label.
+    pub fn add_label(&mut self, key: &str, value: &str) {
+        self.document["metadata"]["labels"][key] = value.into();
+    }
+
     /// A native policy without evidence. A default-deny or a boundary has no `workload`.
     pub const fn new(document: Value, workload: Option<Workload>) -> Self {
         Self { document, workload, evidence: Vec::new() }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_analysis::reachability::same_verdicts::find_difference;
+use netenf_api::metadata::EXPORTED_LABEL;
 use netenf_objects::object::parse_object;
 use netenf_objects::{Index, Plugin};
 use netenf_policy::{PodSet, Policy};
@@ -54,7 +55,12 @@ pub(crate) fn translate(
     let mut index = Index::default();
     for document in &documents {
         let object = read::object(document);
-        let parsed = parse_object(&object.kind, (**document).clone());
+        // The index leaves an exported AuthorizationPolicy to the policy that it was written for.
+        let mut document = (**document).clone();
+        if let Some(Value::Object(labels)) = document.pointer_mut("/metadata/labels") {
+            labels.remove(EXPORTED_LABEL);
+        }
+        let parsed = parse_object(&object.kind, document);
         index.apply(parsed.map_err(|cause| FormError::NotCompared(format!("{object}: {cause}")))?);
     }
     index.assume(plugin, None);

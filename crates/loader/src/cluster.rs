@@ -7,7 +7,7 @@ use netenf_objects::resource::{ApiResource, Purpose};
 use netenf_objects::translation::Scope;
 
 /// The location of problems with the objects of a cluster.
-pub(crate) const CLUSTER: &str = "the cluster";
+pub const CLUSTER: &str = "the cluster";
 
 /// The resources of a cluster that were not read in all namespaces.
 #[derive(Debug, Clone, Default)]

@@ -21,7 +21,7 @@ mod repository;
 mod state_args;
 mod template;
 
-pub use cluster::Unread;
+pub use cluster::{CLUSTER, Unread};
 pub use error::{InputError, InputErrorKind, LoadError};
 pub use inputs::{Inputs, Secrets};
 pub use manifests::SourceArgs;

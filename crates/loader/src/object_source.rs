@@ -90,6 +90,18 @@ fn source(metadata: &ObjectMeta) -> Source {
     }
 }
 
+/// The name of a policy, and its spec if that has a variable.
+pub(crate) fn spec_with_variable(object: &Object) -> Option<(PolicyObject, Option<Value>)> {
+    let (name, source) = origin(object)?;
+    let spec = match object {
+        _ if !source.has_variable => None,
+        Object::NetworkPolicy(policy) => serde_json::to_value(&policy.spec).ok(),
+        // Only a NetworkPolicy shows by plain labels which pods it is for.
+        _ => Some(Value::Null),
+    };
+    Some((name, spec))
+}
+
 fn has_variable(spec: &impl serde::Serialize) -> bool {
     serde_json::to_string(spec).is_ok_and(|text| text.contains("${"))
 }

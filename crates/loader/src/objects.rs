@@ -474,6 +474,9 @@ impl ClusterObjects {
                 self.namespace_files.insert(namespace.to_owned(), file.clone());
             }
         }
+        if let Some((name, spec)) = object_source::spec_with_variable(&object) {
+            self.index.set_variables(name, spec.as_ref());
+        }
         self.count += usize::from(!matches!(object, Object::Broken { .. }));
         match &object {
             // Core kinds, such as ConfigMaps, are no policies. A policy with a wrong version is named.

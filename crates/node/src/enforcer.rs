@@ -150,6 +150,11 @@ pub fn remove_rules() -> Result<(), Error> {
     table::remove()
 }
 
+/// Whether an enforcer has ended and left its rules on this node.
+pub fn has_abandoned_rules() -> bool {
+    has_rules() && !has_running_writer()
+}
+
 /// Whether an enforcer has rules on this node.
 pub fn has_rules() -> bool {
     table::read_stamp().is_some()
@@ -290,7 +295,7 @@ impl Enforcer {
         self.table.update(&next, &workers.queues, revoked.as_deref()).map_err(Error::Table)?;
         self.kernel = Kernel::Current;
         next.names.set_queued(next.diverted.has_names);
-        shared.metrics.observe_update(started.elapsed(), next.diverted.selected.len());
+        shared.metrics.observe_update(started.elapsed(), next.diverted.count_selected());
         Ok(())
     }
 

@@ -68,6 +68,7 @@ mod service_endpoint;
 mod small_set;
 mod socket;
 mod uncertain_release;
+mod unevaluated;
 mod workload;
 
 pub use application::without_promoted;
@@ -88,6 +89,7 @@ pub use route::{ExternalClients, NoRoute, NoRouteReason, Route, RouteKind, Serve
 use service_endpoint::{EndpointState, ServiceEndpoint};
 use small_set::SmallSet;
 pub use uncertain_release::UncertainRelease;
+pub use unevaluated::is_unevaluated;
 
 /// The namespace of objects that have none set.
 const DEFAULT_NAMESPACE: &str = "default";
@@ -166,6 +168,8 @@ pub struct Index {
     languages: languages::Languages,
     /// Policies that decide about connections and are not evaluated, by their objects.
     unsupported_policies: BTreeMap<(Kind, ObjectKey), UnsupportedPolicy>,
+    /// What stands for the policies with a variable.
+    variable_policies: BTreeMap<netenf_policy::PolicyObject, Arc<netenf_policy::Policy>>,
     uncertain_releases: BTreeMap<netenf_policy::PolicyObject, UncertainRelease>,
 }
 

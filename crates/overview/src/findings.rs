@@ -6,7 +6,6 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_learn::wording::list_some;
 use netenf_policy::{Policy, PolicyObject};
 
 use crate::cluster::Cluster;
@@ -28,6 +27,7 @@ mod proxies;
 mod selectors;
 mod service_port;
 mod shadowed;
+mod undeclared;
 mod unexpected_denials;
 mod usage;
 
@@ -68,6 +68,7 @@ pub(crate) fn find<'a>(
     idle::check(&mut audit);
     open_port::check(&mut audit);
     denied::check(&mut audit);
+    undeclared::check(&mut audit);
     audit.remove_unproven();
     audit.check_annotations();
     let Audit { mut findings, notes, .. } = audit;
@@ -109,6 +110,8 @@ fn identify(cluster: &Cluster<'_>, findings: &mut [Finding]) {
             | Check::WideRule
             | Check::UnusedRule
             | Check::OpenPort
+            | Check::Opened
+            | Check::UndeclaredRule
             | Check::DnsTcp => identity.push(whole),
         }
         for part in identity {
@@ -221,12 +224,6 @@ impl<'a> Audit<'a> {
             Check::AllowsEverything | Check::UnexpectedDenial => true,
             _ => !unknown.contains(object),
         });
-        if !unknown.is_empty() {
-            self.notes.push(format!(
-                "not checked: policies with variables, and denials in their namespaces: {}",
-                list_some(&unknown, 3)
-            ));
-        }
     }
 
     /// Notes the annotations that accept a check that does not exist.

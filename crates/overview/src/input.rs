@@ -46,6 +46,8 @@ pub struct Input<'a> {
     pub has_all_edges: bool,
     /// What shows which rules are no longer used; `None` if that is not asked.
     pub usage: Option<netenf_analysis::unused::Usage<'a>>,
+    /// Whether rules that no manifest declares are findings. Manifests miss many needed connections.
+    pub lists_undeclared: bool,
     /// Reported denials. Those by policies of others have the reason `DeniedByPolicy`.
     pub denials: &'a [Violation],
     /// Names a connection that succeeded, although a policy denies it.

@@ -28,9 +28,9 @@ pub mod what_if;
 pub use input::{ACCEPT_ANNOTATION_PREFIX, Completeness, Input, Source};
 pub use markdown::{markdown, markdown_text};
 pub use report::{
-    Base, Change, Changes, Check, Connection, Counts, Decision, Edge, EdgeState, Finding, Group,
-    Listing, NamespaceSummary, NextStep, Node, NodeKind, NotJudged, ObjectName, Overview, Posture,
-    Postures, Releases, Severity, Window,
+    Base, Change, Changes, Check, Connection, Counts, Decision, Edge, EdgeState, Exposure, Finding,
+    Group, Listing, NamespaceSummary, NextStep, Node, NodeKind, NotJudged, ObjectName, Overview,
+    Posture, Postures, Releases, Severity, Window,
 };
 pub use sarif::sarif;
 
@@ -66,6 +66,7 @@ fn analyze(
         base: None,
         nodes: Vec::new(),
         edges: Vec::new(),
+        exposures: posture::exposures(&cluster, &statuses),
     };
     finish(&cluster, &traffic, &statuses, &mut overview);
     overview

@@ -15,7 +15,7 @@ use netenf_proposals::text::Subcommand;
 
 use crate::cluster::{Cluster, Member};
 use crate::command::command;
-use crate::report::{Counts, NamespaceSummary, NextStep, Posture, Postures};
+use crate::report::{Check, Counts, Exposure, NamespaceSummary, NextStep, Posture, Postures};
 use crate::traffic::Traffic;
 
 mod probes;
@@ -96,6 +96,23 @@ pub(crate) fn namespaces(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<Name
         .collect()
 }
 
+/// How each reported workload is protected.
+pub(crate) fn exposures(cluster: &Cluster<'_>, statuses: &[Status]) -> Vec<Exposure> {
+    let all = cluster.members.iter().zip(statuses);
+    let reported = all.filter(|(member, _)| cluster.input.reports(Some(&member.id.namespace)));
+    let exposures = reported.map(|(member, status)| {
+        let namespace = PolicyObject::cluster_wide("Namespace", &member.id.namespace);
+        let source = cluster.input.sources.get(&namespace);
+        let reason = source.and_then(|source| source.accepted.get(Check::Opened.name()));
+        Exposure {
+            workload: member.id.clone(),
+            postures: status.postures,
+            accepted: reason.filter(|reason| !reason.trim().is_empty()).cloned(),
+        }
+    });
+    exposures.collect()
+}
+
 /// The command that shows the policies of a workload.
 pub(crate) fn explain_command(cluster: &Cluster<'_>, member: &Member<'_>) -> String {
     let (input, workload) = (cluster.input, member.short_name());
@@ -115,16 +132,19 @@ fn chosen_scopes<'a>(cluster: &Cluster<'a>) -> BTreeMap<&'a str, Scopes> {
     goals.filter(|(_, scopes)| scopes.are_chosen).collect()
 }
 
-fn has_policies(cluster: &Cluster<'_>, namespace: &str) -> bool {
-    let mut following = cluster.input.sources.range(PolicyObject::namespaced("", namespace, "")..);
-    following.next().is_some_and(|(object, _)| object.key().0 == namespace)
-}
-
 /// Whether no stranger can connect to any pod of a policy.
 pub(crate) fn are_protected(cluster: &Cluster<'_>, policy: &Policy) -> bool {
     let mut probes = Probes::new(cluster);
     let postures = cluster.subjects(policy).map(|(_, pod)| probes.posture(Direction::Ingress, pod));
     postures.min() == Some(Posture::Protected)
+}
+
+/// The flags with which `promote` and `derive` close a direction.
+const fn direction_flags(direction: Direction) -> &'static [&'static str] {
+    match direction {
+        Direction::Ingress => &[],
+        Direction::Egress => &["--direction", "egress"],
+    }
 }
 
 fn count(postures: impl Iterator<Item = Posture>) -> Counts {
@@ -203,7 +223,7 @@ fn next_step(
             0 => (
                 1,
                 format!("{side} has a proposal that covers its traffic"),
-                stored(Subcommand::Promote, &[]),
+                running.promotion(namespace, direction_flags(direction)),
             ),
             count => {
                 let items = pluralize(count, "uncovered connection");
@@ -224,13 +244,10 @@ fn next_step(
                 let enforcer = if cluster.index.is_for_cilium() { "cilium" } else { "other" };
                 flags.extend(["--enforcer", enforcer].map(str::to_owned));
             }
-            // An open inside would widen the policies that exist, and traffic allows narrow ones.
-            let is_new = input.edges.is_empty() && !has_policies(cluster, namespace);
-            if is_new && !namespace.starts_with("kube-") {
-                flags.push("--scope=application".to_owned());
-            }
+            flags.extend(direction_flags(direction).iter().copied().map(str::to_owned));
             // Without this flag, all namespaces of the files get policies, and none of the system.
-            if has_files || namespace.starts_with("kube-") {
+            let is_one_of_several = has_files && cluster.namespaces().nth(1).is_some();
+            if is_one_of_several || namespace.starts_with("kube-") {
                 flags.extend(["--namespaces", namespace].map(str::to_owned));
             }
             let command = command(Subcommand::Derive, &["-n", namespace], &[&flags]);

@@ -7,10 +7,12 @@ use serde::Serialize;
 
 mod comparison;
 mod environments;
+mod exposure;
 mod finding;
 mod group;
 
 pub use comparison::{Base, Change, Changes, NotJudged};
+pub use exposure::Exposure;
 pub(crate) use finding::DID_YOU_MEAN;
 pub use finding::{Check, Finding, Severity};
 pub use group::{Group, Listing};
@@ -41,6 +43,9 @@ pub struct Overview {
     pub nodes: Vec<Node>,
     /// The connections between the nodes, sorted; empty in an audit.
     pub edges: Vec<Edge>,
+    /// How each reported workload is protected, to compare two versions.
+    #[serde(skip)]
+    pub exposures: Vec<Exposure>,
 }
 
 /// How many charts and remote sources the files install.

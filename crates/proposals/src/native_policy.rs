@@ -33,7 +33,6 @@ use crate::lifecycle::{Refusal, RefusalReason, Resource, ResourceKind, check_fie
 mod companion;
 pub mod dns_proxy;
 mod extended;
-pub mod manual;
 
 pub use extended::{ExtendedEnforcer, companion_refusal, unenforceable_targets};
 

@@ -12,7 +12,7 @@ mod unexpected_denials;
 
 pub use crate::connection::{peer_name as peer, port_name};
 pub use crate::suggestion::{Advice, Command, Namespaces, Place, Subcommand, shell_word};
-pub use escape::{escaped, escaped_json, escaped_line, markdown_cell};
+pub use escape::{escaped, escaped_json, escaped_line};
 pub use netenf_learn::wording::pluralize;
 pub use next_step::{NextStep, label_change};
 pub use peer_names::{PeerNames, port_text, selector_text};

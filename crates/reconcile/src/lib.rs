@@ -55,7 +55,7 @@ pub use proposal::{ProposalState, reconcile_proposal};
 pub use resolved_violation::{
     ViolationState, clear_allowed_violations, has_violations, names_of_successors, without_answered,
 };
-pub use revert::reconcile_revert;
+pub use revert::{end_of_overlap, is_trial_due};
 pub use scheduling_gate::may_schedule;
 pub use stale::reconcile_api_server;
 

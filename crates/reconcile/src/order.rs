@@ -5,7 +5,8 @@ use std::net::IpAddr;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use netenf_api::metadata::DECISIONS_ANNOTATION;
-use netenf_api::{Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{Direction, Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_proposals::boundary;
 use netenf_proposals::lifecycle::Resource;
 
 use crate::Step;
@@ -14,7 +15,7 @@ use crate::decisions::reconcile_decisions;
 use crate::hook_copy::reconcile_hook_copy;
 use crate::proposal::{ProposalState, reconcile_proposal};
 use crate::resolved_violation::has_violations;
-use crate::revert::reconcile_revert;
+use crate::revert::{end_of_overlap, reconcile_revert};
 use crate::stale::reconcile_api_server;
 
 /// The objects with one name, as they were read.
@@ -41,6 +42,11 @@ pub trait Surroundings {
 
     /// The mode in force of another policy of the namespace.
     fn mode_of(&self, name: &str) -> Option<Mode>;
+
+    /// Whether the namespace has the NetworkPolicy of an application, which `derive` writes.
+    fn has_application_policy(&self) -> bool {
+        false
+    }
 
     /// The steps that write what was learned; `None` if nothing has to be written now.
     fn plan_learned(&mut self) -> Option<(Vec<Step>, Self::Draft)>;
@@ -103,7 +109,11 @@ fn plan_annotated(objects: NamedObjects<'_>, surroundings: &impl Surroundings) -
         return vec![step];
     }
 
-    let mut steps = policy.map_or_default(|policy| reconcile_revert(policy, now));
+    let mut steps = policy.map_or_default(|policy| {
+        let start_of_blocking =
+            || if has_boundary(surroundings) { end_of_overlap(policy, now) } else { now.0 };
+        reconcile_revert(policy, now, start_of_blocking)
+    });
     if steps.is_empty() {
         let proposal = proposal.filter(|proposal| has_decisions(&proposal.metadata));
         let policy = policy.filter(|policy| has_decisions(&policy.metadata));
@@ -149,6 +159,15 @@ fn plan_requested(objects: NamedObjects<'_>, surroundings: &mut impl Surrounding
     }
     let steps = surroundings.plan_enforcement(policy, refusal);
     if steps.is_empty() { moves } else { steps }
+}
+
+/// A boundary of either direction counts, so that all policies of one trial end together.
+fn has_boundary(surroundings: &impl Surroundings) -> bool {
+    let protects =
+        |direction| surroundings.mode_of(boundary::name(direction)) == Some(Mode::Protect);
+    protects(Direction::Ingress)
+        || protects(Direction::Egress)
+        || surroundings.has_application_policy()
 }
 
 fn has_decisions(metadata: &ObjectMeta) -> bool {

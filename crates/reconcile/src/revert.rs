@@ -5,22 +5,52 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::metadata::{
     REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION, TRIAL_ANNOTATION,
-    TRIAL_STARTED_ANNOTATION,
+    TRIAL_STARTED_ANNOTATION, is_of_boundary,
 };
-use netenf_api::{ConditionReason, Mode, WorkloadNetworkPolicy};
+use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{
     Resource, delivered_by, note_revert, restore_pruned, set_time_limit,
 };
 use netenf_proposals::text::describe_unexpected_denials;
 
+use crate::policy::{OVERLAP, policy_key};
 use crate::{ManagedObject, Step};
+
+/// Whether a trial of the policy has to begin or end now.
+pub fn is_trial_due(policy: &WorkloadNetworkPolicy, now: &Time) -> bool {
+    !reconcile_revert(policy, now, || now.0).is_empty()
+}
+
+/// When a policy in protect mode begins to block, if a boundary admits the connections of its pods.
+///
+/// The boundary leaves the pods out only after the network has had time to load their native
+/// policy. The result is not before `now`.
+pub fn end_of_overlap(policy: &WorkloadNetworkPolicy, now: &Time) -> Timestamp {
+    if is_of_boundary(&policy_key(policy).name) {
+        return now.0;
+    }
+
+    let mut conditions = policy.status.iter().flat_map(|status| &status.conditions);
+    let idle =
+        [ConditionReason::Monitoring, ConditionReason::Suspended].map(ConditionReason::as_str);
+    let written = conditions.find(|condition| {
+        condition.type_ == ConditionType::Enforced.as_str() && !idle.contains(&&*condition.reason)
+    });
+    let written_at = written.map_or(now.0, |condition| condition.last_transition_time.0);
+    written_at.checked_add(OVERLAP).map_or(now.0, |end| end.max(now.0))
+}
 
 /// Turns a new time limit into a deadline, and returns the policy to monitor mode at the deadline.
 ///
-/// The deadline is stored in the policy, so that the next leader knows it. A limit that cannot be
-/// read counts as passed: the user did not ask for protect mode without one.
-pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step> {
+/// The limit counts from `start_of_blocking`. The deadline is stored at once, so that nothing blocks
+/// without one and the next leader knows it. A limit that cannot be read counts as passed: the user
+/// did not ask for protect mode without one.
+pub(crate) fn reconcile_revert(
+    policy: &WorkloadNetworkPolicy,
+    now: &Time,
+    start_of_blocking: impl Fn() -> Timestamp,
+) -> Vec<Step> {
     let annotation = |name: &str| policy.metadata.annotations.as_ref()?.get(name);
     let (after, at) = (annotation(REVERT_AFTER_ANNOTATION), annotation(REVERT_AT_ANNOTATION));
     // Each sync restores a limit that is in Git, which must not move the deadline.
@@ -34,7 +64,7 @@ pub fn reconcile_revert(policy: &WorkloadNetworkPolicy, now: &Time) -> Vec<Step>
         vec![set_deadline(object, deadline)]
     };
     let start = |limit: &str, mark| match parse_duration(limit)
-        .and_then(|limit| now.0.checked_add(limit).ok())
+        .and_then(|limit| start_of_blocking().checked_add(limit).ok())
     {
         Some(deadline) => with_start(mark, Some(deadline)),
         None => revert(&format!("{limit:?} is not a duration such as 10m")),
@@ -93,7 +123,7 @@ fn revert(policy: &WorkloadNetworkPolicy, cause: &str, now: &Time) -> Vec<Step> 
         policy.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(TRIAL_ANNOTATION));
     let effect = if is_in_manifest { "suspended" } else { "returned to monitor mode" };
     let message = format!("{effect}: {cause}");
-    let event = Step::event(crate::policy::policy_key(policy), ConditionReason::Reverted, &message);
+    let event = Step::event(policy_key(policy), ConditionReason::Reverted, &message);
     let mut policy = policy.clone();
     if !is_in_manifest {
         policy.spec.mode = Mode::Monitor;

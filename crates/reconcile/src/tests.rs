@@ -18,7 +18,7 @@ use netenf_objects::istio::DryRunSupport;
 use netenf_proposals::backend::Body;
 use netenf_proposals::fixture::learned as fresh;
 use netenf_proposals::lifecycle::{
-    Demoted, DemotionTarget as LifecycleStep, DenyAll, ResourceKind, demote_to, promote,
+    Demoted, DemotionTarget as LifecycleStep, DenyAll, ResourceKind, demote, promote,
 };
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::render;
@@ -370,7 +370,7 @@ fn a_demotion_does_not_look_like_an_unfinished_promotion(
     let policy = promote(&learned_proposal(), Mode::Protect, None, DenyAll::Refuse).unwrap();
     server.create(ManagedObject::CustomResource(policy.into()));
     let policy = server.policy().unwrap();
-    let Ok(Demoted::Proposal(proposal)) = demote_to(&policy, LifecycleStep::Proposal, None) else {
+    let Ok(Demoted::Proposal(proposal)) = demote(&policy, LifecycleStep::Proposal, None) else {
         unreachable!()
     };
     server.create(ManagedObject::CustomResource(proposal.into()));

@@ -44,7 +44,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use netenf_api::Backend;
-use netenf_proposals::lifecycle::{Resource, ResourceKey};
+use netenf_proposals::lifecycle::{Resource, ResourceKey, Revision};
 
 use crate::error::StoreError;
 use crate::store::{Applied, Batch, History, Listing, SavedState, Scope, Store, Stored, Version};
@@ -179,6 +179,16 @@ impl Store for DirStore {
 }
 
 impl DirStore {
+    /// The last revision of each name in `namespace` that has a history, and that `is_missing`.
+    pub fn last_revisions(
+        &self,
+        namespace: &str,
+        is_missing: impl Fn(&str) -> bool,
+    ) -> Result<Vec<Revision>, StoreError> {
+        name::check_pair(namespace, namespace)?;
+        history::last_revisions(self, namespace, is_missing)
+    }
+
     fn check_locked(&self) -> Result<(), StoreError> {
         match self.lock {
             Some(_) => Ok(()),

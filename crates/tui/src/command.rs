@@ -6,7 +6,7 @@ use ipnet::IpNet;
 use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::{Direction, Mode};
 use netenf_proposals::lifecycle::{
-    DemotionTarget, DenyAll, Resource, ResourceKey, ResourceKind, rules_with_evidence,
+    DemotionTarget, Resource, ResourceKey, ResourceKind, rules_with_evidence,
 };
 use netenf_proposals::protection::Scope as NamespaceScope;
 use netenf_proposals::text::pluralize;
@@ -56,10 +56,10 @@ pub struct Command {
 pub enum Request<'a> {
     /// A step of its namespace, with the limits of the preflight.
     Step(NamespaceStep, PromoteRequest),
-    /// The promotion of its objects.
-    Promote(PromoteRequest),
+    /// The promotion of its objects to this mode.
+    Promote(Mode, PromoteRequest),
     /// The demotion of its objects.
-    Demote(Option<DemotionTarget>),
+    Demote(DemotionTarget),
     /// The previous revision of its objects.
     Rollback,
     /// Rules for its connections.
@@ -102,7 +102,7 @@ pub enum Status {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Verb {
     Promote(Mode),
-    Demote(Option<DemotionTarget>),
+    Demote(DemotionTarget),
     Acknowledge,
     /// Acknowledges connections, and removes their rules.
     Block,
@@ -249,8 +249,8 @@ impl Command {
     /// What it asks for, as [`Self::arguments`] do.
     pub fn request(&self) -> Request<'_> {
         match self.verb {
-            Verb::Step(step) => Request::Step(step, self.promotion(Mode::Monitor)),
-            Verb::Promote(mode) => Request::Promote(self.promotion(mode)),
+            Verb::Step(step) => Request::Step(step, self.promotion()),
+            Verb::Promote(mode) => Request::Promote(mode, self.promotion()),
             Verb::Demote(target) => Request::Demote(target),
             Verb::Rollback => Request::Rollback,
             Verb::Block => Request::Block(&self.reason),
@@ -331,8 +331,7 @@ impl Command {
 
     /// Accepts a failed check of the preflight, if a flag of the command line can.
     pub(crate) fn accepting(mut self, check: CheckName) -> Result<Self, String> {
-        let has_own_flag =
-            !self.is_for_namespace() && matches!(check, CheckName::Uncovered | CheckName::Rules);
+        let has_own_flag = !self.is_for_namespace() && check == CheckName::Uncovered;
         if !has_own_flag && !CheckName::ACCEPTED_BY_NAME.contains(&check) {
             return Err(format!("the check {check} cannot be accepted"));
         }
@@ -348,16 +347,12 @@ impl Command {
         }
     }
 
-    fn promotion(&self, mode: Mode) -> PromoteRequest {
-        let accepts_no_rules = self.requirements.accept.contains(&CheckName::Rules);
+    fn promotion(&self) -> PromoteRequest {
         PromoteRequest {
-            mode,
-            is_by_name: true,
             scope: self.choice.map(|(scope, _)| scope),
             direction: self.choice.and_then(|(_, direction)| direction),
             requirements: self.requirements.clone(),
             accept_uncovered: self.accepted_items(),
-            deny_all: if accepts_no_rules { DenyAll::Accept } else { DenyAll::Refuse },
             reviewed: self.objects.clone(),
             ..PromoteRequest::default()
         }
@@ -383,7 +378,6 @@ impl Command {
             CheckName::Uncovered => {
                 format!("--deny-uncovered={}", self.accepted_items().join(","))
             }
-            CheckName::Rules => "--deny-all".to_owned(),
             by_name => format!("--accept={by_name}"),
         };
         let (own, usual) = (&self.requirements, Requirements::default());
@@ -402,11 +396,14 @@ impl Command {
             Verb::Promote(_) | Verb::Step(NamespaceStep::Protect) => {
                 choice.chain(limits).chain(own.accept.iter().map(accept)).collect()
             }
-            Verb::Demote(Some(DemotionTarget::Monitor)) => vec!["--to=monitor".to_owned()],
-            Verb::Demote(Some(DemotionTarget::Proposal)) => vec!["--to=proposal".to_owned()],
+            Verb::Step(NamespaceStep::Confirm | NamespaceStep::Resume) => {
+                own.accept.iter().map(accept).collect()
+            }
+            Verb::Demote(DemotionTarget::Monitor) => vec!["--to=monitor".to_owned()],
+            Verb::Demote(DemotionTarget::Proposal) => vec!["--to=proposal".to_owned()],
             Verb::Acknowledge | Verb::Block => vec![format!("--reason={}", self.reason)],
             Verb::Step(_) => choice.collect(),
-            Verb::Demote(None) | Verb::Rollback => Vec::new(),
+            Verb::Rollback => Vec::new(),
             Verb::Allow => match &self.scope {
                 Scope::Narrowest => Vec::new(),
                 Scope::Name => vec!["--name".to_owned()],

@@ -126,8 +126,10 @@ pub fn allow<S: StoreView>(
             && row.entries.is_empty()
             && let Some(cause) = identifier::explain_missing(store, id)
         {
-            let warning = Level::Warning.message(cause.message).with_hint(cause.hint);
-            allowing.plan.warnings.push(warning);
+            allowing
+                .plan
+                .follow_ups
+                .push(Level::Error.message(cause.message).with_hint(cause.hint));
         }
         if whole_namespace(&row.client).is_some() {
             between_namespaces.push(row);
@@ -258,7 +260,7 @@ impl<S: StoreView> Allowing<'_, S> {
             }
         };
         let text = format!("{id}: the {object} has no rule for it either; run ");
-        self.plan.warnings.push(Level::Warning.message(advice![text, command]));
+        self.plan.warnings.push(Level::Note.message(advice![text, command]));
     }
 
     /// Adds a line to the output, unless it is there already.
@@ -317,7 +319,7 @@ impl<S: StoreView> Allowing<'_, S> {
         if !reversed.is_empty() {
             let names = list_some(reversed, 5);
             let text = format!("kept blocked until now, and allowed by the new rules: {names}");
-            plan.warnings.push(Level::Warning.message(text));
+            plan.warnings.push(Level::Note.message(text));
         }
         plan.operations.extend(deleted.iter().filter_map(|key| Some(store.find(key)?.delete())));
         Ok(plan)

@@ -149,7 +149,7 @@ pub(crate) fn remove_replaced(store: &impl StoreView, namespace: &str, plan: &mu
     removed.sort_by_key(|stored| !is_for_all_pods(&stored.object));
     for stored in removed {
         plan.add_result(stored.object.key(), "deleted (boundary)");
-        plan.operations.push(stored.delete());
+        plan.delete(store, stored, lifecycle::Verb::Promote);
     }
 }
 

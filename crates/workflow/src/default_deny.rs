@@ -30,10 +30,6 @@ use crate::peer_selector::workload_of;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
 
-mod requested;
-
-pub(crate) use requested::plan;
-
 /// The key of the default-deny for one direction.
 pub(crate) fn key(namespace: &str, direction: Direction) -> ResourceKey {
     ResourceKey::policy(namespace, name(direction))
@@ -43,6 +39,12 @@ pub(crate) fn key(namespace: &str, direction: Direction) -> ResourceKey {
 pub(crate) fn stored<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored> {
     let found = DIRECTIONS.iter().filter_map(|direction| store.find(&key(namespace, *direction)));
     found.filter(|stored| is_default_deny(&stored.object)).collect()
+}
+
+/// Those of them that are in protect mode.
+pub(crate) fn in_protect_mode<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Resource> {
+    let policies = stored(store, namespace).into_iter().map(|stored| &stored.object);
+    policies.filter(|policy| policy.mode() == Some(Mode::Protect)).collect()
 }
 
 /// A new policy in protect mode, with the trial and the suspension of its namespace's default-deny.
@@ -164,7 +166,7 @@ pub(crate) fn write(store: &impl StoreView, policies: Vec<Resource>, plan: &mut 
     let has_egress = policies.iter().any(|policy| policy.direction() == Some(Direction::Egress));
     for policy in policies {
         if policy.direction() == Some(Direction::Egress) {
-            plan.warnings.extend(warn_of_lookups(store, &policy.key().namespace));
+            plan.effects.extend(describe_lookups(store, &policy.key().namespace));
         }
         let is_ingress_only = !has_egress && policy.annotation(SCOPE_ANNOTATION).is_some();
         let effect = if is_ingress_only { "admit no client" } else { "can only use DNS" };
@@ -174,7 +176,7 @@ pub(crate) fn write(store: &impl StoreView, policies: Vec<Resource>, plan: &mut 
 }
 
 /// Names the policies that deny all egress. The default-deny selects their pods too, and allows DNS.
-fn warn_of_lookups(store: &impl StoreView, namespace: &str) -> Option<UserMessage> {
+fn describe_lookups(store: &impl StoreView, namespace: &str) -> Option<UserMessage> {
     let without_rules = store.objects_in(namespace).filter(|object| {
         object.direction() == Some(Direction::Egress)
             && object.as_policy().is_some()
@@ -184,51 +186,47 @@ fn warn_of_lookups(store: &impl StoreView, namespace: &str) -> Option<UserMessag
     });
     let names: Vec<_> = without_rules.map(|object| object.key().name).collect();
     names.first()?;
-    Some(Level::Warning.message(format!(
+    Some(Level::Info.message(format!(
         "the default-deny also allows DNS for the pods of these, which have no rule: {}",
         list_some(names, 10)
     )))
 }
 
-/// Warns that the default-deny of a namespace is in force although the user has asked for none.
-pub(crate) fn warn_if_closed(store: &impl StoreView, namespace: &str, plan: &mut Plan) {
+/// Says that the default-deny of a namespace is in force although the user has asked for none.
+pub(crate) fn describe_if_closed(store: &impl StoreView, namespace: &str, plan: &mut Plan) {
     let policies = stored(store, namespace).into_iter().map(|stored| &stored.object);
     let in_force = policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect));
     let names: Vec<String> = in_force.map(|policy| policy.key().name).collect();
     if !names.is_empty() {
-        let command =
-            Subcommand::Demote.with(names).with(["--to", "monitor"]).in_namespace(namespace);
-        let warning = Level::Warning.message("new workloads stay closed by an earlier promotion");
-        plan.warnings.push(warning.with_hint(advice!["open them with ", command]));
+        let command = Subcommand::Demote.with(names).in_namespace(namespace);
+        let effect = Level::Info.message("new workloads stay closed by an earlier promotion");
+        plan.effects.push(effect.with_hint(advice!["open them with ", command]));
     }
 }
 
-/// Warns of the closed workloads that the new policies of `plan` open.
-pub(crate) fn warn_of_opened<'a, S: StoreView>(
-    store: &S,
-    plan: &mut Plan,
-    read_index: impl FnOnce() -> Result<Option<&'a Index>, S::Error>,
-) -> Result<(), S::Error> {
+/// Names the closed workloads that the new policies of `plan` open.
+pub(crate) fn describe_opened(store: &impl StoreView, index: &Index, plan: &mut Plan) {
     let opened = plan.objects().filter(|policy| {
         policy.mode() == Some(Mode::Monitor)
             && store.protection(&policy.key().namespace).denies_pods_of(policy)
     });
     let opened: Vec<_> = opened.collect();
-    if !opened.is_empty() {
-        let others = opening_warnings(store, &opened, read_index()?.unwrap_or(&Index::default()));
-        let names: BTreeSet<_> = opened.iter().map(|policy| text::peer(&subject(policy))).collect();
-        let text = format!(
-            "these were closed as new workloads, and are open while they are monitored: {}",
-            list_some(names, 20)
-        );
-        plan.warnings.push(Level::Warning.message(text));
-        plan.warnings.extend(others);
+    if opened.is_empty() {
+        return;
     }
-    Ok(())
+
+    let others = opening_notes(store, &opened, index);
+    let names: BTreeSet<_> = opened.iter().map(|policy| text::peer(&subject(policy))).collect();
+    let text = format!(
+        "these were closed as new workloads, and are open while they are monitored: {}",
+        list_some(names, 20)
+    );
+    plan.effects.push(Level::Info.message(text));
+    plan.effects.extend(others);
 }
 
 /// Says what else a default-deny leaves out if the `opened` policies do not protect.
-pub fn opening_warnings(
+pub fn opening_notes(
     store: &impl StoreView,
     opened: &[&Resource],
     index: &Index,
@@ -276,7 +274,7 @@ pub fn opening_warnings(
             list_some(others.iter().map(qualified_name), 20)
         ));
     }
-    texts.into_iter().map(|text| Level::Warning.message(text)).collect()
+    texts.into_iter().map(|text| Level::Note.message(text)).collect()
 }
 
 /// Keeps the workloads open whose policies `plan` turns into proposals, and writes each default-deny

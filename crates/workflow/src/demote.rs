@@ -23,51 +23,48 @@ use crate::peer_selector::peer_selector;
 use crate::plan::{Plan, UndoCommands};
 use crate::store_view::StoreView;
 
-/// Demotes the `selected` policies to `target`, or by one step. Fails if one is refused.
+/// Demotes several `groups` of policies to `target`. Each gets a plan, or is refused. The first plan
+/// names what they deny together.
 pub fn demote<S: StoreView>(
     store: &S,
-    selected: &[&Stored],
-    target: Option<DemotionTarget>,
-) -> Result<Plan, S::Error> {
-    demote_each(store, &[selected], target)?.remove(0)
-}
-
-/// The same for several `groups` of policies, each of which gets a plan or is refused. The first plan
-/// warns of what they deny together.
-pub fn demote_each<S: StoreView>(
-    store: &S,
-    groups: &[&[&Stored]],
-    target: Option<DemotionTarget>,
-) -> Result<Vec<Result<Plan, S::Error>>, S::Error> {
+    groups: &[Vec<&Stored>],
+    target: DemotionTarget,
+) -> Vec<Result<Plan, S::Error>> {
     let mut demoted = BTreeSet::new();
     let plans = groups.iter().map(|selected| plan_demotion(store, selected, target, &mut demoted));
     let mut plans: Vec<_> = plans.collect();
     if let Some(first) = plans.iter_mut().flatten().next() {
-        warn_newly_denied(store, &demoted, first)?;
+        report_newly_denied(store, &demoted, first);
     }
-    Ok(plans)
+    plans
 }
 
 /// The plan for one group. Adds the keys of its policies to `demoted`.
 fn plan_demotion<S: StoreView>(
     store: &S,
     selected: &[&Stored],
-    target: Option<DemotionTarget>,
+    target: DemotionTarget,
     demoted: &mut BTreeSet<ResourceKey>,
 ) -> Result<Plan, S::Error> {
     let (mut plan, mut undo) = (Plan::default(), UndoCommands::new());
     let selected = &boundary::with_whole_boundaries(store, selected)?;
-    // In an outage, a policy that already monitors must not keep the others in force.
-    let protects = |stored: &&Stored| stored.object.mode() == Some(Mode::Protect);
-    let only_protecting = target == Some(DemotionTarget::Monitor) && selected.iter().any(protects);
-    for stored in selected.iter().filter(|stored| !only_protecting || protects(stored)) {
-        demote_policy(store, stored, target, &mut plan, &mut undo)?;
-    }
-    if plan.operations.is_empty() {
+    if selected.iter().all(|stored| stored.object.as_policy().is_none()) {
         let hint = advice![Subcommand::Get, " lists proposals and policies"];
         return Err(
             RequestError::new("no policy is selected; proposals cannot be demoted", hint).into()
         );
+    }
+
+    let is_pending = |stored: &&&Stored| {
+        target == DemotionTarget::Proposal || stored.object.mode() == Some(Mode::Protect)
+    };
+    for stored in selected.iter().filter(is_pending) {
+        demote_policy(store, stored, target, &mut plan, &mut undo)?;
+    }
+    if plan.operations.is_empty() {
+        let text =
+            "the policies are in monitor mode already; --to proposal turns them into proposals";
+        plan.follow_ups.push(Level::Note.message(text));
     }
     demoted.extend(undo.values().flatten().cloned());
     prepare_opening(store, &mut plan);
@@ -75,8 +72,8 @@ fn plan_demotion<S: StoreView>(
     Ok(plan)
 }
 
-/// Warns of those `policies` whose pods would be denied more once they no longer protect.
-pub fn isolation_warnings<'a>(
+/// Names those `policies` whose pods would be denied more once they no longer protect.
+pub fn isolation_notes<'a>(
     store: &impl StoreView,
     policies: impl Iterator<Item = &'a Resource>,
     index: &Index,
@@ -84,8 +81,8 @@ pub fn isolation_warnings<'a>(
     let in_force = policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect));
     let ending: Vec<_> =
         in_force.filter_map(|policy| Some(Arc::new(policy.translate()?.0))).collect();
-    let warning = |(own, other)| {
-        Level::Warning
+    let note = |(own, other)| {
+        Level::Note
             .message(format!("when {own} no longer protects, {other} still isolates its pods, and blocks what it does not allow"))
             .with_hint("apply a policy that allows these pods what they need")
     };
@@ -93,34 +90,26 @@ pub fn isolation_warnings<'a>(
         store.objects().iter().filter(|stored| !is_of_workload(&stored.object.key().name));
     let closing: Vec<_> =
         closing.filter_map(|stored| Some(Arc::new(stored.object.translate()?.0))).collect();
-    bypass::still_isolated(index, &ending, &closing).into_iter().map(warning).collect()
+    bypass::still_isolated(index, &ending, &closing).into_iter().map(note).collect()
 }
 
 fn demote_policy<S: StoreView>(
     store: &S,
     stored: &Stored,
-    target: Option<DemotionTarget>,
+    target: DemotionTarget,
     plan: &mut Plan,
     undo: &mut UndoCommands,
 ) -> Result<(), S::Error> {
     let Some(policy) = stored.object.as_policy() else { return Ok(()) };
     let key = stored.object.key();
     // A boundary has no proposal. The next one is built from the proposals of the workloads.
-    if boundary::is_member(&stored.object) && target == Some(DemotionTarget::Proposal) {
+    if boundary::is_member(&stored.object) && target == DemotionTarget::Proposal {
         if is_for_all_pods(&stored.object) {
             boundary::keep_answers(store, &stored.object, plan).map_err(RequestError::from)?;
         }
         plan.add_result(key, "deleted (boundary)");
-        plan.operations.push(stored.delete());
+        plan.delete(store, stored, Verb::Demote);
         return Ok(());
-    }
-    if boundary::is_member(&stored.object) && target.is_none() && policy.spec.mode == Mode::Monitor
-    {
-        return Err(RequestError::new(
-            format!("the boundary of {} only monitors already", key.namespace),
-            "--to monitor demotes the other policies; --to proposal deletes the boundary, and its answers about namespaces",
-        )
-        .into());
     }
 
     let other = store.find(&key.counterpart());
@@ -129,11 +118,7 @@ fn demote_policy<S: StoreView>(
     let leftover = proposal.filter(|proposal| lifecycle::is_leftover(proposal, policy));
     let merged = leftover.map(|proposal| merge_leftover_proposal(policy, proposal));
     let policy = merged.as_ref().unwrap_or(policy);
-    let demoted = match target {
-        None => lifecycle::demote(policy, proposal)?,
-        Some(target) => lifecycle::demote_to(policy, target, proposal)?,
-    };
-    let state = match demoted {
+    let state = match lifecycle::demote(policy, target, proposal)? {
         Demoted::Policy(policy) => {
             let mut object = Resource::from(policy);
             lifecycle::set_time_limit(&mut object, None);
@@ -142,7 +127,7 @@ fn demote_policy<S: StoreView>(
         }
         Demoted::Proposal(mut proposal) => {
             if let Some(denials) = describe_unexpected_denials(stored.object.violations().iter()) {
-                plan.warnings.push(Level::Warning.message(format!("{denials}; a proposal does not remember that, so correct the rule before you protect again")));
+                plan.effects.push(Level::Info.message(format!("{denials}; a proposal does not remember that, so correct the rule before you protect again")));
             }
             // Violations have no selectors, and the review needs one to allow an item.
             let items = proposal.status.iter_mut().flat_map(|status| &mut status.uncovered);
@@ -165,28 +150,24 @@ fn demote_policy<S: StoreView>(
     };
     plan.add_result(key.clone(), format!("demoted ({state})"));
     if !boundary::is_member(&stored.object) {
-        undo.entry(promotion(&stored.object)).or_default().push(key);
+        undo.entry(promotion(&stored.object, target)).or_default().push(key);
     }
     Ok(())
 }
 
-/// The command that leads back to the mode of `policy`.
-fn promotion(policy: &Resource) -> Command {
+/// The first command on the way back from `target` to the mode of `policy`.
+fn promotion(policy: &Resource, target: DemotionTarget) -> Command {
     match policy.mode() {
-        Some(Mode::Protect) if !lifecycle::has_rules(policy) => {
-            Subcommand::Promote.with(["--protect", "--deny-all"])
+        Some(Mode::Protect) if target == DemotionTarget::Monitor => {
+            Subcommand::Promote.with(["--protect"])
         }
-        Some(Mode::Protect) => Subcommand::Promote.with(["--protect"]),
-        Some(Mode::Monitor) | None => Subcommand::Promote.into(),
+        Some(Mode::Protect | Mode::Monitor) | None => Subcommand::Promote.into(),
     }
 }
 
-/// Warns about policies in protect mode that deny connections which only the `demoted` ones allowed.
-fn warn_newly_denied<S: StoreView>(
-    store: &S,
-    demoted: &BTreeSet<ResourceKey>,
-    plan: &mut Plan,
-) -> Result<(), S::Error> {
+/// Adds an error for each policy in protect mode that denies what only the `demoted` ones allowed.
+/// The demotion is still made.
+fn report_newly_denied(store: &impl StoreView, demoted: &BTreeSet<ResourceKey>, plan: &mut Plan) {
     let mut before = monitored_policies(store.objects());
     before.retain(|policy| policy.mode == Mode::Protect && is_of_workload(&policy.name));
     let mut after = before.clone();
@@ -194,13 +175,17 @@ fn warn_newly_denied<S: StoreView>(
         !demoted.contains(&ResourceKey::policy(&*policy.namespace, &*policy.name))
     });
     if after.is_empty() || after.len() == before.len() {
-        return Ok(());
+        return;
     }
-    for (policy, count) in count_newly_denied(&before, &after, &store.traffic()?) {
+    let Ok(traffic) = store.traffic() else {
+        let text = "cannot read the recorded traffic, so the other policies were not checked";
+        return plan.follow_ups.push(Level::Note.message(text));
+    };
+
+    for (policy, count) in count_newly_denied(&before, &after, &traffic) {
         let connections = pluralize(usize::try_from(count).unwrap_or(usize::MAX), "connection");
-        plan.warnings.push(Level::Warning.message(format!(
+        plan.follow_ups.push(Level::Error.message(format!(
             "{policy} still protects, and now denies {connections} that only the demoted policies allow; demote it too"
         )));
     }
-    Ok(())
 }

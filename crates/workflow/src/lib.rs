@@ -13,7 +13,6 @@ mod acknowledge;
 mod allow;
 mod boundary;
 mod changes;
-mod confirm;
 mod decide;
 mod default_deny;
 mod demote;
@@ -28,7 +27,6 @@ mod new_policy;
 mod own_policy;
 mod peer_selector;
 mod plan;
-mod preflight_report;
 mod promote;
 mod prune;
 mod relearn;
@@ -40,46 +38,46 @@ mod store_view;
 mod suspend;
 mod table;
 mod table_gap;
+mod target;
 mod timing;
 mod unlisted;
 
 pub use acknowledge::{AcknowledgeRequest, acknowledge, block};
 pub use allow::{AllowBy, AllowRequest, NamespaceRule, PeerNamespaces, allow, allow_between};
 pub use boundary::expect_admitted_calls;
-pub use confirm::confirm;
 pub use decide::decide;
-pub use default_deny::opening_warnings;
-pub use demote::{demote, demote_each, isolation_warnings};
+pub use default_deny::opening_notes;
+pub use demote::{demote, isolation_notes};
 pub use identifier::find_denied_connection;
 pub use ignore::{ignore, unignore};
 pub use learning::Learning;
-pub use message::{Level, RequestError, UserMessage, command_for, field_warnings};
+pub use message::{Level, RequestError, UserMessage, command_for, field_notes};
 pub use migrate::warn_of_missed_workloads;
 pub use namespace::{
     DEFAULT_TRIAL, NamespacePlan, NamespacePlans, NamespaceState, NamespaceStatus, NamespaceStep,
     Namespaces, ReleaseReport, UnnamedServers, allow_future_targets, ask_for_services,
-    confirm_namespace, describe_scopes, is_system_namespace, minute_after, missing_services,
-    monitor_namespaces, prepare_release, protect_namespaces, service_named, turn_on_dns_proxy,
+    check_before_force, confirm, describe_scopes, is_system_namespace, minute_after,
+    missing_services, monitor, prepare_release, protect, resume, service_named, turn_on_dns_proxy,
     undecided_in_namespace,
 };
 pub use netenf_proposals::connection::{
     ConnectionGroup, ConnectionKey, Opening, group_by_connection,
 };
 pub use plan::{ObjectResult, Plan};
-pub use preflight_report::preflight_warnings;
-pub use promote::{PromoteRequest, promote};
+pub use promote::PromoteRequest;
 pub use prune::{PruneRequest, prune};
 pub use relearn::relearn;
 pub use rollback::rollback;
 pub use rule_difference::describe_rules_missing_in;
 pub use selection::ConnectionRef;
 pub use store_view::StoreView;
-pub use suspend::{resume, suspend};
+pub use suspend::suspend;
 pub use table::{
     Connection, ConnectionState, ConnectionStatus, CutViolations, Table, UncoveredConnections,
     allow_into, group_drops, is_essential_rule, workload_of,
 };
 pub use table_gap::table_warnings;
+pub use target::Target;
 pub use timing::{LOADING_TIME, Successes, is_before_its_rule};
 
 #[cfg(test)]

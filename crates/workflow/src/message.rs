@@ -59,10 +59,10 @@ pub fn command_for(command: impl Into<Command>, key: &ResourceKey) -> Command {
     command.into().with([&key.name]).in_namespace(&key.namespace)
 }
 
-/// Warnings about the fields of `object` that API servers with strict validation refuse.
-pub fn field_warnings(object: &Resource) -> impl Iterator<Item = UserMessage> {
+/// Notes about the fields of `object` that API servers with strict validation refuse.
+pub fn field_notes(object: &Resource) -> impl Iterator<Item = UserMessage> {
     let fields = lifecycle::validate(object).warnings.into_iter();
-    fields.map(|field| Level::Warning.message(format!("{}: {field}", object.key())))
+    fields.map(|field| Level::Note.message(format!("{}: {field}", object.key())))
 }
 
 impl Level {

@@ -1,70 +1,71 @@
-//! Monitors, protects and confirms a namespace: its boundary, or each of its workloads.
+//! Monitors, protects and confirms a namespace: its boundary, each of its workloads, or some of them.
 //!
-//! A namespace has safe defaults that single policies cannot get without breaking scripts: each
-//! doubtful connection needs a decision, and advice to do something first stops the command.
+//! All targets take the same steps. Each doubtful connection needs a decision, and a failed check stops
+//! the step.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::coverage::NamespaceCoverage;
-use netenf_analysis::preflight::{self, Check, CheckName, CheckResult, Requirements};
+use netenf_analysis::preflight::{Check, CheckName, Requirements};
 use netenf_analysis::recorded_traffic::request::Request;
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Release};
 use netenf_api::Mode;
-use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_proposals::advice;
-use netenf_proposals::connection::End;
-use netenf_proposals::default_deny::is_for_all_pods;
 use netenf_proposals::lifecycle::{self, Resource, ResourceKey, Stored};
-use netenf_proposals::protection::Scopes;
+use netenf_proposals::protection::{Phase, Scopes};
 use netenf_proposals::text::Subcommand;
 
-use crate::acknowledge::with_decision;
 use crate::boundary;
 use crate::default_deny::{self, is_default_deny};
 use crate::message::RequestError;
 use crate::new_policy::DIRECTIONS;
 use crate::plan::Plan;
-use crate::promote::{PromoteRequest, Promotion};
+use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
-use crate::table::{Connection, Entry, Evaluation, Table};
+use crate::table::{Connection, Entry, Evaluation};
+use crate::target::Target;
 
 mod boundary_checks;
 mod closing;
+mod confirming;
 mod dns_proxy;
+mod folder_checks;
 mod future_targets;
 mod missing_policy;
 mod monitoring;
 mod open_workloads;
 mod other_ends;
+mod preflight;
 mod protecting;
 mod release;
 mod release_report;
+mod resuming;
 mod scope;
 mod status;
 mod summary;
 mod wanted_services;
 
 use closing::Closing;
+pub use confirming::confirm;
 pub use dns_proxy::{UnnamedServers, turn_on_dns_proxy};
 pub use future_targets::allow_future_targets;
 use missing_policy::MissingPolicies;
-pub use monitoring::monitor_namespaces;
-pub use protecting::protect_namespaces;
+pub use monitoring::monitor;
+pub use preflight::check_before_force;
+pub use protecting::protect;
 pub use release_report::ReleaseReport;
+pub use resuming::resume;
 use scope::Choice;
 pub use status::{NamespaceState, NamespaceStatus, NamespaceStep, Namespaces, minute_after};
 pub use wanted_services::{ask_for_services, missing_services, service_named};
 
-/// How long the trial of a namespace lasts on a cluster by default, in seconds.
+/// How long a trial lasts on a cluster by default, in seconds.
 pub const DEFAULT_TRIAL: i64 = 600;
 
 /// The name that the chart gives all of its pods in a label.
 const CHART_NAME: &str = "network-enforcer";
-
-/// Why the other end of a connection is marked as decided too.
-const DECIDED_ELSEWHERE: &str = "decided at the other end";
 
 /// The plan of each namespace, or why it has none.
 pub type NamespacePlans<E> = BTreeMap<String, Result<NamespacePlan, E>>;
@@ -76,6 +77,10 @@ pub struct NamespacePlan {
     pub plan: Plan,
     /// The connections that are or would be blocked, and that nobody has decided.
     pub undecided: Vec<Connection>,
+    /// Whether some of its policies wait for protect mode, after a step to monitor mode.
+    pub is_monitoring: bool,
+    /// The connections that protect mode will ask about, after a step to monitor mode.
+    pub later_questions: Vec<Connection>,
     /// The requests of a release that other namespaces have not answered.
     pub waiting: Vec<Request>,
     /// The seconds of traffic that are missing before all policies may protect.
@@ -92,6 +97,8 @@ pub struct NamespacePlan {
     pub summary: Vec<String>,
     /// Whether it takes the namespace back to its boundary, which needs no further step.
     pub goes_back: bool,
+    /// Whether it is ready, but changes only together with another namespace that is not.
+    pub is_held_back: bool,
 }
 
 impl NamespacePlan {
@@ -116,7 +123,7 @@ impl NamespacePlan {
 
     /// Whether a person has to answer something before it may be written.
     pub fn is_refused(&self) -> bool {
-        self.would_block() || !self.release.unaccepted_kinds.is_empty()
+        self.would_block() || self.is_held_back || !self.release.unaccepted_kinds.is_empty()
     }
 }
 
@@ -139,40 +146,11 @@ pub fn undecided_in_namespace(
     traffic: &RecordedTraffic,
 ) -> Vec<Connection> {
     let all: Vec<_> = objects_of(store, namespace).iter().map(|stored| &stored.object).collect();
-    Evaluation::new(&all, store.objects(), traffic)
-        .table
-        .undecided(is_among(store, namespace, &all))
-}
-
-/// Adds what only the whole namespace shows to the checks of each of its policies.
-fn complete_checks(
-    store: &impl StoreView,
-    traffic: &RecordedTraffic,
-    neighbors: &[&Resource],
-    mut all: Vec<(&Resource, Vec<Check>)>,
-    requirements: &Requirements,
-) -> Vec<(ResourceKey, Vec<Check>)> {
-    let has_flows = with_workloads(store, neighbors).into_iter().any(has_flows);
-    for (object, checks) in &mut all {
-        if !has_flows {
-            checks.push(no_flows());
-        }
-        make_strict(checks, requirements);
-
-        if is_for_all_pods(object) {
-            let coverage = coverage_of(store, neighbors);
-            let mut more =
-                boundary_checks::find_blind_spots(store, traffic, object, &coverage, requirements);
-            more.retain(|check| !checks.contains(check));
-            let protection = store.protection(&object.key().namespace);
-            more.extend(preflight::find_widened(&traffic.index, object, &protection));
-            preflight::accept_failures(&mut more, requirements);
-            checks.extend(more);
-        }
-    }
-
-    preflight::merge_restart_hints(all.iter_mut().map(|(object, checks)| (*object, checks)));
-    all.into_iter().map(|(object, checks)| (object.key(), checks)).collect()
+    Evaluation::new(&all, store.objects(), traffic).table.undecided(is_among(
+        store,
+        Target::whole(namespace),
+        &all,
+    ))
 }
 
 /// Gives the new workloads of a release their policies, unless a new connection is undecided. It
@@ -184,76 +162,18 @@ pub fn prepare_release(
     release: &Release,
 ) -> Result<NamespacePlan, RequestError> {
     refuse_dns_namespace(&traffic.index, &release.namespace)?;
+    if store.phase(&release.namespace) == Phase::Learning {
+        let command = Target::whole(&release.namespace).command(Subcommand::Promote);
+        return Err(RequestError::new(
+            format!("namespace {} has no policy to check the release with", release.namespace),
+            advice!["run ", request.with_objects(command), " first"],
+        ));
+    }
     release::require_namespace(release)?;
     if request.scope.is_some() || request.direction.is_some() {
         Choice::new(store, &release.namespace, request, traffic)?.require_unchanged()?;
     }
     release::prepare(store, request, traffic, release)
-}
-
-/// Ends the trial of a namespace, unless it has blocked an undecided connection or was not watched.
-pub fn confirm_namespace(
-    store: &impl StoreView,
-    namespace: &str,
-    traffic: &RecordedTraffic,
-) -> Result<NamespacePlan, RequestError> {
-    let mut stored = objects_of(store, namespace);
-    let neighbors: Vec<&Resource> = stored.iter().map(|stored| &stored.object).collect();
-    let objects = store.objects().iter().map(|stored| &stored.object);
-    let mut table = Table::with_labels(objects, &traffic.index, &traffic.edges);
-    let all = store
-        .objects()
-        .iter()
-        .map(|stored| &stored.object)
-        .filter(|object| object.key().namespace == namespace);
-    table.add_cut_drops(&all.collect::<Vec<_>>(), store.objects(), traffic);
-    let undecided = table.undecided(is_among(store, namespace, &neighbors));
-    stored.retain(|stored| stored.object.as_policy().is_some());
-    // A person may have opened new workloads on purpose, by demoting their default-deny.
-    let closing = default_deny::stored(store, namespace).into_iter();
-    stored.extend(closing.filter(|stored| stored.object.mode() == Some(Mode::Protect)));
-    let (mut checks, of_namespace) = (Vec::new(), coverage_of(store, &neighbors));
-    let outage = find_outage(traffic, namespace);
-    let source = traffic.source.as_ref().map(preflight::LiveSource::in_a_trial);
-    for stored in stored.iter().filter(|stored| lifecycle::has_time_limit(&stored.object)) {
-        let object = of_namespace.apply_to(&stored.object);
-        let coverage = traffic.coverage_of(&object);
-        let mut silent =
-            preflight::find_blind_spots(&traffic.index, &object, &coverage, source.as_ref());
-        silent.retain(|check| check.name == CheckName::Source);
-        if silent.is_empty() {
-            silent.extend(outage.clone());
-        }
-        silent.extend(crate::table_gap::trial_checks(&object, traffic));
-        for check in &mut silent {
-            let anyway = Subcommand::Confirm.with(["--all"]).in_namespace(namespace);
-            let view = if check.name == CheckName::Source {
-                Subcommand::Status
-            } else {
-                Subcommand::Flows
-            };
-            check.hint = Some(advice!["see more with ", view, "; ", anyway, " confirms anyway"]);
-        }
-        checks.push((object.key(), silent));
-    }
-    let mut plan = Plan { checks, ..Plan::default() };
-    if undecided.is_empty() && !plan.has_errors() {
-        require_protecting(namespace, &stored)?;
-        refuse_suspended(store, namespace, &stored)?;
-        plan = crate::confirm(store, &stored)?;
-        plan.warnings
-            .extend(crate::table_gap::warn_of_losses(stored.iter().map(|stored| &stored.object)));
-        plan.warnings.extend(crate::table_warnings(traffic, namespace));
-    }
-    Ok(NamespacePlan { plan, undecided, ..NamespacePlan::default() })
-}
-
-/// The failed check, if the source would not report a connection that is blocked in the namespace now.
-fn find_outage(traffic: &RecordedTraffic, namespace: &str) -> Option<Check> {
-    let index = &traffic.index;
-    let workloads = index.top_workloads().filter(|workload| *workload.namespace == *namespace);
-    let nodes = workloads.flat_map(|workload| index.nodes_of(workload)).collect();
-    traffic.source.as_ref()?.outage.check(&nodes)
 }
 
 /// The proposals and policies that the namespace's steps are about, without its default-denies.
@@ -265,12 +185,41 @@ fn objects_of<'a>(store: &'a impl StoreView, namespace: &str) -> Vec<&'a Stored>
 fn objects_for<'a>(store: &'a impl StoreView, namespace: &str, scopes: Scopes) -> Vec<&'a Stored> {
     let is_selected = |stored: &&Stored| {
         let object = &stored.object;
-        // An interrupted promotion leaves its proposal until the agent removes it.
-        let is_replaced =
-            object.as_proposal().is_some() && store.find(&object.key().counterpart()).is_some();
-        !is_default_deny(object) && !object.is_ignored() && !is_replaced && scopes.includes(object)
+        !is_default_deny(object)
+            && !object.is_ignored()
+            && !is_replaced(store, object)
+            && scopes.includes(object)
     };
     store.stored_in(namespace).iter().filter(is_selected).collect()
+}
+
+/// The selected proposals and policies of single workloads. Fails if there are none.
+fn selected_workloads<'a>(
+    store: &'a impl StoreView,
+    target: Target<'_>,
+) -> Result<Vec<&'a Stored>, RequestError> {
+    let is_leftover = |object: &Resource| {
+        let policy = store.find(&object.key().counterpart());
+        let both = object.as_proposal().zip(policy.and_then(|stored| stored.object.as_policy()));
+        both.is_some_and(|(proposal, policy)| lifecycle::is_leftover(proposal, policy))
+    };
+    let mut selected = target.stored(store);
+    selected.retain(|Stored { object, .. }| {
+        !is_default_deny(object) && !boundary::is_member(object) && !is_leftover(object)
+    });
+    if selected.is_empty() {
+        let command = Target::whole(target.namespace).command(Subcommand::Promote);
+        return Err(RequestError::new(
+            format!("the selected policies belong to all of {}", target.namespace),
+            advice!["they are promoted by ", command],
+        ));
+    }
+    Ok(selected)
+}
+
+/// An interrupted promotion leaves its proposal until the agent removes it.
+fn is_replaced(store: &impl StoreView, object: &Resource) -> bool {
+    object.as_proposal().is_some() && store.find(&object.key().counterpart()).is_some()
 }
 
 /// `objects`, and if a boundary is among them, all others of its namespace. A boundary learns nothing,
@@ -285,16 +234,20 @@ fn coverage_of(store: &impl StoreView, objects: &[&Resource]) -> NamespaceCovera
     NamespaceCoverage::new(&with_workloads(store, objects))
 }
 
-/// Whether an entry is of one of `objects`, of the proposal that it replaces, or of the namespace's
-/// default-deny. What a boundary has dropped stays a question in the other scope, which has not seen it.
+/// Whether an entry is of one of `objects`, or of the proposal that it replaces. A whole namespace also
+/// has those of its default-deny, and what its boundary has dropped: the other scope has not seen that.
 fn is_among<S: StoreView>(
     store: &S,
-    namespace: &str,
+    target: Target<'_>,
     objects: &[&Resource],
 ) -> impl Fn(&Entry) -> bool + use<S> {
-    let closing = default_deny::stored(store, namespace).into_iter().map(|stored| &stored.object);
-    let keys: BTreeSet<_> = objects.iter().copied().chain(closing).map(Resource::key).collect();
-    let boundaries = DIRECTIONS.map(|direction| boundary::key(namespace, direction));
+    let mut keys: BTreeSet<_> = objects.iter().copied().map(Resource::key).collect();
+    let mut boundaries = Vec::new();
+    if target.is_whole() {
+        let closing = default_deny::stored(store, target.namespace);
+        keys.extend(closing.iter().map(|stored| stored.object.key()));
+        boundaries.extend(DIRECTIONS.map(|direction| boundary::key(target.namespace, direction)));
+    }
     move |entry| {
         keys.contains(&entry.object)
             || keys.contains(&entry.object.counterpart())
@@ -327,24 +280,6 @@ fn refuse_dns_namespace(index: &Index, namespace: &str) -> Result<(), RequestErr
     ))
 }
 
-/// Fails if some of the policies are in monitor mode, to which the end of a trial returns them.
-fn require_protecting(namespace: &str, policies: &[&Stored]) -> Result<(), RequestError> {
-    let monitoring = policies.iter().filter(|stored| stored.object.mode() == Some(Mode::Monitor));
-    let names: Vec<String> = monitoring.map(|stored| stored.object.key().name).collect();
-    let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
-    if names.len() == policies.len() {
-        let message =
-            format!("no policy of {namespace} is in protect mode; its trial may have ended");
-        return Err(RequestError::new(message, advice!["start one with ", command]));
-    }
-    if names.is_empty() {
-        return Ok(());
-    }
-    let message =
-        format!("nothing is confirmed, because these are in monitor mode: {}", list_some(names, 5));
-    Err(RequestError::new(message, advice!["protect them with ", command, ", and confirm again"]))
-}
-
 /// Fails if protect mode would block nothing.
 fn refuse_suspended(
     store: &impl StoreView,
@@ -360,50 +295,6 @@ fn refuse_suspended(
         format!("policies of {namespace} are suspended, and block nothing"),
         advice!["resume them with ", command],
     ))
-}
-
-/// Stores each decision at the ends that lack it, whose status would report the connection again.
-fn copy_decisions(
-    store: &impl StoreView,
-    table: &Table,
-    promotions: &mut [Promotion<'_>],
-) -> Result<(), RequestError> {
-    // An outside client has no policy that could lack it.
-    let decided = table.rows().iter().filter(|(key, _)| {
-        table.kept_blocked.contains(key) && !matches!(key.client, End::Outside(_))
-    });
-    for entry in decided.flat_map(|(_, row)| &row.entries).filter(|entry| !entry.item.accepted) {
-        if let Some(own) = promotions.iter_mut().find(|own| own.policy.key() == entry.object) {
-            own.policy = with_decision(store, &own.policy, entry, Some(DECIDED_ELSEWHERE))?;
-        }
-    }
-    Ok(())
-}
-
-fn has_flows(object: &Resource) -> bool {
-    object.learned_period().0.is_some()
-        || object.listed_violations().next().is_some()
-        || object.evidence().iter().any(|rule| rule.count > 0)
-}
-
-fn no_flows() -> Check {
-    Check {
-        name: CheckName::Source,
-        result: CheckResult::Fail,
-        message: "no flow of the namespace was recorded, so its silence shows nothing".to_owned(),
-        hint: Some(advice!["learn its flows"].or_accept(CheckName::Source.as_str())),
-        details: Vec::new(),
-    }
-}
-
-/// Lets the checks fail that only warn for single policies.
-fn make_strict(checks: &mut [Check], requirements: &Requirements) {
-    for check in &mut *checks {
-        if (check.name, check.result) == (CheckName::Restart, CheckResult::Warn) {
-            check.result = CheckResult::Fail;
-        }
-    }
-    preflight::accept_failures(checks, requirements);
 }
 
 /// How much longer the policy with the shortest window has to be watched.

@@ -163,7 +163,7 @@ pub(crate) fn exclude_other_roles(index: &Index, workload: &Workload, pods: &mut
 }
 
 /// Warns if the labels of a workload are also those of others.
-pub(crate) fn warn_of_shared_labels(
+pub(crate) fn describe_shared_labels(
     store: &impl StoreView,
     index: &Index,
     workload: &Workload,
@@ -209,7 +209,7 @@ pub(crate) fn warn_of_shared_labels(
         selector_text(&render::selector(&wide))
     );
     Some(
-        Level::Warning
+        Level::Note
             .message(text)
             .with_hint("give its pods a label of their own, such as app.kubernetes.io/component"),
     )

@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use netenf_analysis::preflight::{Check, CheckResult};
+use netenf_analysis::preflight::{self, Check, CheckResult, Requirements};
+use netenf_api::Mode;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{
     Change, Decisions, NewRevision, Resource, ResourceKey, Stored, Verb, delivered_by,
     effect_of_delivery,
 };
-use netenf_proposals::text::{Advice, Command, Subcommand, pluralize};
+use netenf_proposals::text::{Advice, Command, Subcommand};
 
 use crate::message::{Level, UserMessage, command_for, commands_for};
+use crate::new_policy;
 use crate::store_view::StoreView;
 
 /// What a verb changes, and what it reports. The fields are in the order in which the command
@@ -24,8 +26,6 @@ pub struct Plan {
     pub checks: Vec<(ResourceKey, Vec<Check>)>,
     /// What the user should know before the change, including the objects that are refused.
     pub warnings: Vec<UserMessage>,
-    /// Whether a cluster would enforce rules that it never monitored, and the user has not accepted that.
-    pub skips_monitor_mode: bool,
     /// The changes, which are made together.
     pub operations: Vec<Change>,
     /// The new revisions for the history. Their author is set when they are written.
@@ -36,6 +36,8 @@ pub struct Plan {
     pub opens_single_ends: bool,
     /// What has happened to each object after the change.
     pub results: Vec<ObjectResult>,
+    /// What else the changed policies open and close. It belongs to the result.
+    pub effects: Vec<UserMessage>,
     /// What the user should know after the change, such as how to undo it.
     pub follow_ups: Vec<UserMessage>,
 }
@@ -69,33 +71,40 @@ impl Plan {
         all.filter(|(_, check)| check.result == CheckResult::Fail)
     }
 
-    /// An error that sums up the failed checks, if there are any.
-    pub fn preflight_error(&self) -> Option<UserMessage> {
-        let mut keys: Vec<&ResourceKey> = self.failed_checks().map(|(key, _)| key).collect();
-        if keys.is_empty() {
-            return None;
+    /// Adds `checks` that are about a namespace, and not about one policy. If one fails and is not
+    /// accepted, the plan loses its changes.
+    pub fn add_checks(
+        &mut self,
+        namespace: &str,
+        checks: impl IntoIterator<Item = Check>,
+        requirements: &Requirements,
+    ) {
+        let mut checks = Vec::from_iter(checks);
+        if checks.is_empty() {
+            return;
         }
-        let checks = pluralize(keys.len(), "check");
-        keys.dedup();
-        let names: Vec<&str> = keys.iter().map(|key| key.name.as_str()).collect();
-        let text = format!("not promoted: {checks} failed ({})", names.join(", "));
-        Some(Level::Error.message(text))
+
+        preflight::accept_failures(&mut checks, requirements);
+        if checks.iter().any(|check| check.result == CheckResult::Fail) {
+            self.discard_changes();
+        }
+        self.checks
+            .push((ResourceKey::policy(namespace, format!("namespace/{namespace}")), checks));
     }
 
-    /// An error for each check that failed, with its objects.
-    pub fn failures_by_cause(&self) -> Vec<UserMessage> {
-        let mut causes = BTreeMap::<_, Vec<String>>::new();
-        for (key, check) in self.failed_checks() {
-            causes.entry(check.name).or_default().push(format!("{}/{}", key.namespace, key.name));
+    /// Removes the messages about single objects, for the result of a whole namespace.
+    pub fn remove_details(&mut self) {
+        for messages in [&mut self.notes, &mut self.follow_ups] {
+            messages.retain(|message| message.level != Level::Info);
         }
-        let error = |(name, keys): (_, Vec<String>)| {
-            Level::Error.message(format!(
-                "the check {name} failed for {}: {}",
-                pluralize(keys.len(), "object"),
-                netenf_learn::wording::list_some(keys, 5)
-            ))
-        };
-        causes.into_iter().map(error).collect()
+    }
+
+    /// Removes the changes, and all that reports them.
+    pub fn discard_changes(&mut self) {
+        self.operations.clear();
+        self.revisions.clear();
+        self.results.clear();
+        self.follow_ups.clear();
     }
 
     /// Whether some or all of the request is refused.
@@ -116,7 +125,7 @@ impl Plan {
     ) {
         if store.is_cluster() {
             self.warnings.extend(
-                warn_of_sync(&stored.object, &object).filter(|_| !store.writes_manifests()),
+                describe_sync(&stored.object, &object).filter(|_| !store.writes_manifests()),
             );
         }
         self.record(store, object.clone(), verb, summary);
@@ -148,6 +157,15 @@ impl Plan {
         self.operations.push(Change::Create(policy));
     }
 
+    /// Deletes a policy. A folder's history then shows that its file is not lost.
+    pub(crate) fn delete(&mut self, store: &impl StoreView, stored: &Stored, verb: Verb) {
+        if !store.is_cluster() {
+            let ended = new_policy::in_mode(stored.object.clone(), Mode::Monitor);
+            self.record(store, ended, verb, "deleted");
+        }
+        self.operations.push(stored.delete());
+    }
+
     pub(crate) fn record(
         &mut self,
         store: &impl StoreView,
@@ -175,7 +193,7 @@ impl Plan {
 }
 
 /// Says what to change in Git, if a tool would undo the change of a spec.
-fn warn_of_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
+fn describe_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
     let tool = delivered_by(before.metadata())?;
     if before.has_same_spec(after) {
         return None;
@@ -190,12 +208,12 @@ fn warn_of_sync(before: &Resource, after: &Resource) -> Option<UserMessage> {
         }
         None => advice!["copy the spec from ", command(Subcommand::Get.with(["-o", "yaml"]))],
     };
-    let warning = Level::Warning
+    let note = Level::Note
         .message(format!("{tool} manages the {key}, and {}", effect_of_delivery(before.metadata())))
         .with_hint(advice!["in Git, ", change]);
     Some(if after.mode() < before.mode() {
-        warning.with_hint(advice!["until then: ", command(Subcommand::Demote.with(["--suspend"]))])
+        note.with_hint(advice!["until then: ", command(Subcommand::Demote.with(["--suspend"]))])
     } else {
-        warning
+        note
     })
 }

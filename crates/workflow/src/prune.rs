@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use netenf_analysis::denied_traffic::find_denied;
 use netenf_analysis::fit::is_in_deleted_namespace;
-use netenf_analysis::preflight::{Check, CheckName, CheckResult, Requirements};
+use netenf_analysis::preflight::{
+    Check, CheckName, CheckResult, Requirements, accept_failures, find_idle_pool,
+};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_analysis::unused::{Keep, Unused, Usage};
 use netenf_api::Mode;
@@ -19,6 +21,7 @@ use crate::message::{Level, RequestError};
 use crate::plan::{Plan, UndoCommands};
 use crate::promote::{Candidate, PromoteRequest};
 use crate::store_view::StoreView;
+use crate::table::Evaluation;
 
 /// What to prune.
 #[derive(Debug, Clone)]
@@ -95,7 +98,7 @@ pub fn prune(
 
         let summary = format!("pruned ({})", pluralize(connections.len(), "rule"));
         if !lifecycle::has_rules(&object) {
-            plan.warnings.push(Level::Warning.message(format!(
+            plan.effects.push(Level::Info.message(format!(
                 "{key} has no rule left, so in protect mode it denies everything"
             )));
         }
@@ -254,7 +257,7 @@ fn take_edges(
     traffic.edges.extract_if(.., |edge| old.contains(&key(edge))).collect()
 }
 
-/// The checks of a promotion, without the failures and warnings that the objects have today too.
+/// The checks of a promotion, without the failures and notes that the objects have today too.
 fn preflight(
     store: &impl StoreView,
     changes: &[Pruned<'_>],
@@ -270,7 +273,8 @@ fn preflight(
             changes.iter().filter_map(|change| Stored::find(stored, &change.object.key()));
         let candidates: Vec<_> =
             objects.map(|own| Candidate { object: &own.object, policy: &own.object }).collect();
-        promotion.run_preflight(store, stored, traffic, &candidates).checks
+        let policies: Vec<_> = candidates.iter().map(|candidate| candidate.policy).collect();
+        promotion.check(store, traffic, &Evaluation::new(&policies, stored, traffic), &candidates)
     };
     let new: BTreeMap<_, _> =
         changes.iter().map(|change| (change.object.key(), &change.object)).collect();
@@ -289,5 +293,22 @@ fn preflight(
         });
         after
     });
-    new.into_keys().zip(checks).collect()
+
+    let checks = changes.iter().zip(checks).map(|(change, mut checks)| {
+        if checks.iter().all(|check| check.name != CheckName::Restart) {
+            checks.extend(check_pools(change, traffic));
+            accept_failures(&mut checks, &promotion.requirements);
+        }
+        (change.object.key(), checks)
+    });
+    checks.collect()
+}
+
+/// The failed check, if a connection whose rule goes may have stayed open since its last flow.
+fn check_pools(change: &Pruned<'_>, traffic: &RecordedTraffic) -> Option<Check> {
+    let rules = change.connections.iter().flat_map(|unused| &unused.rules);
+    let mut rules = rules.filter(|(object, _)| object.key() == change.object.key());
+    rules.find_map(|(object, rule)| {
+        find_idle_pool(&traffic.index, object, rule, traffic.source.as_ref())
+    })
 }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::Mode;
+use netenf_api::metadata::REVERT_RULES_ANNOTATION;
 use netenf_proposals::lifecycle::{self, Resource, Revision, Stored, Verb};
 use netenf_proposals::text::{Advice, Subcommand};
 use netenf_proposals::{advice, boundary};
@@ -23,10 +24,12 @@ struct Restored<'a> {
     number: u64,
     /// The times of the `allow` commands that this undoes.
     allowed_at: Vec<Time>,
+    /// The times of the `prune` commands that this undoes.
+    pruned_at: Vec<Time>,
 }
 
 /// Restores the revision with this number, or the previous one, of each selected object. What an
-/// undone `allow` has added at the other end of a connection is removed too.
+/// undone `allow` or `prune` has changed at the other end of a connection is undone too.
 ///
 /// A policy in monitor mode stays there, since only a promotion runs the preflight. One in protect
 /// mode gets nothing from the revisions of reviewers.
@@ -40,6 +43,7 @@ pub fn rollback<S: StoreView>(
     for stored in selected {
         let restored = restore(store, stored, number, &mut plan)?;
         other_end::remove_rules(store, &restored, selected, &mut other_ends, &mut plan)?;
+        other_end::restore_rules(store, &restored, selected, &mut other_ends, &mut plan)?;
         other_end::remove_copies(store, &restored, &mut other_ends, &mut plan)?;
         let summary = format!("back to revision {}", restored.number);
         plan.add_result(stored.object.key(), format!("rolled {summary}"));
@@ -48,12 +52,12 @@ pub fn rollback<S: StoreView>(
 
     for Changed { after, .. } in other_ends.into_ordered() {
         let Some(stored) = store.find(&after.key()) else { continue };
-        plan.add_result(after.key(), "rolled back too, because the same allow changed it");
+        plan.add_result(after.key(), "rolled back too, because the same command changed it");
         replace(
             store,
             stored,
             after,
-            "undid an allow, together with the peer's policy".to_owned(),
+            "rolled back together with the peer's policy".to_owned(),
             &mut plan,
         );
     }
@@ -82,6 +86,14 @@ fn restore<'a, S: StoreView>(
     }
 
     let mut object = lifecycle::rollback(current, revision)?;
+    let undone = revisions.iter().filter(|later| later.number > revision.number);
+    let prunes = undone.filter(|later| later.verb == Verb::Prune);
+    let pruned_at: Vec<_> = prunes.map(|prune| prune.time.clone()).collect();
+    if !pruned_at.is_empty() && object.annotation(REVERT_RULES_ANNOTATION).is_some() {
+        // The trial of a prune has nothing left to restore.
+        lifecycle::set_time_limit(&mut object, None);
+    }
+
     let mut allowed_at = Vec::new();
     for steps in revisions.windows(2) {
         let [before, after] = steps else { continue };
@@ -105,7 +117,7 @@ fn restore<'a, S: StoreView>(
     if let (Some(Mode::Monitor), Resource::Policy(policy)) = (current.mode(), &mut object) {
         Arc::make_mut(policy).spec.mode = Mode::Monitor;
     }
-    Ok(Restored { stored, object, number: revision.number, allowed_at })
+    Ok(Restored { stored, object, number: revision.number, allowed_at, pruned_at })
 }
 
 /// The revisions that may change `current`. Fails if the `wanted` one may not.

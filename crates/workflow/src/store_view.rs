@@ -46,6 +46,11 @@ pub trait StoreView {
     /// The revisions of an object, oldest first.
     fn revisions(&self, key: &ResourceKey) -> Result<Vec<Revision>, Self::Error>;
 
+    /// The last revision of each policy of a namespace that has a history in the folder, and no file.
+    fn missing_files(&self, _namespace: &str) -> Vec<Resource> {
+        Vec::new()
+    }
+
     /// The recorded traffic, without the cluster's objects. In a cluster, workloads have only the
     /// labels of their selectors here.
     fn traffic(&self) -> Result<RecordedTraffic, Self::Error>;

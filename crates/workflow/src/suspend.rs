@@ -12,8 +12,8 @@ use netenf_proposals::advice;
 use netenf_proposals::default_deny::is_for_all_pods;
 
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::{ResourceKey, State, Stored};
-use netenf_proposals::text::{Command, Subcommand, pluralize};
+use netenf_proposals::lifecycle::{ResourceKey, Stored};
+use netenf_proposals::text::{Command, Subcommand};
 
 use crate::message::{Level, RequestError, UserMessage};
 use crate::peer_selector::is_for;
@@ -63,10 +63,9 @@ pub fn suspend(
             advice![Command::from(Subcommand::Get).in_all_namespaces(), " lists the policies"],
         ));
     }
-    let warnings =
-        default_deny::opening_warnings(store, &plan.objects().collect::<Vec<_>>(), index);
-    plan.warnings.extend(warnings);
-    plan.warnings.extend(warn_of_other_namespaces(store, selected, index));
+    let opened = default_deny::opening_notes(store, &plan.objects().collect::<Vec<_>>(), index);
+    plan.effects.extend(opened);
+    plan.effects.extend(describe_other_namespaces(store, selected, index));
     default_deny::prepare_opening(store, &mut plan);
     if !store.is_cluster() {
         plan.follow_ups.push(
@@ -77,37 +76,8 @@ pub fn suspend(
     Ok(plan)
 }
 
-/// Ends the suspension of the `selected` policies. Fails if none has one.
-pub fn resume(selected: &[&Stored]) -> Result<Plan, RequestError> {
-    let mut plan = Plan::default();
-    for stored in selected.iter().filter(|stored| stored.object.suspension().is_some()) {
-        let mut policy = stored.object.clone();
-        policy.set_annotation(SUSPENDED_ANNOTATION, None);
-        plan.add_result(policy.key(), format!("resumed ({})", State::of(&policy).as_str()));
-        plan.operations.push(stored.replace(policy));
-    }
-    if plan.operations.is_empty() {
-        return Err(RequestError::new(
-            "no selected policy is suspended",
-            advice![
-                Subcommand::Get.with(["--state", "suspended"]).in_all_namespaces(),
-                " lists those that are"
-            ],
-        ));
-    }
-    let protecting = plan.objects().filter(|policy| policy.mode() == Some(Mode::Protect));
-    if let count @ 1.. = Table::listed(protecting, &Index::default()).questions().len() {
-        let text = format!("protect mode denies {}", pluralize(count, "undecided connection"));
-        let list = Command::from(Subcommand::Violations).in_all_namespaces();
-        plan.warnings.push(Level::Warning.message(text).with_hint(advice![list, " lists them"]));
-    }
-    plan.operations
-        .sort_by_key(|change| change.object().is_some_and(default_deny::is_default_deny));
-    Ok(plan)
-}
-
 /// Names the connections of the `selected` pods that other namespaces have dropped, and still deny.
-fn warn_of_other_namespaces(
+fn describe_other_namespaces(
     store: &impl StoreView,
     selected: &[&Stored],
     index: &Index,
@@ -129,14 +99,14 @@ fn warn_of_other_namespaces(
     let by_namespace =
         table.undecided_by_namespace(|entry| entry.was_dropped && is_selected(&entry.item.peer));
 
-    let warnings = by_namespace.into_iter().map(|(namespace, connections)| {
+    let effects = by_namespace.into_iter().map(|(namespace, connections)| {
         let names = list_some(connections.iter().map(ToString::to_string), 5);
         let command = Subcommand::Allow.with(connections.iter().take(5).map(Connection::id));
-        Level::Warning
+        Level::Info
             .message(format!("the policies of {namespace} still block {names}"))
             .with_hint(advice!["its owner can run ", command.in_namespace(&namespace)])
     });
-    warnings.collect()
+    effects.collect()
 }
 
 /// The selected policies whose pods another policy isolates too, each with that policy.

@@ -80,14 +80,16 @@ impl<'a> Evaluation<'a> {
         stored: &[Stored],
         traffic: &'a RecordedTraffic,
     ) -> Self {
-        let RecordedTraffic { edges: recorded, declared, unchecked, .. } = traffic;
-        let known = KnownConnections { recorded, declared, unchecked };
+        let RecordedTraffic { edges: recorded, declared, unchecked, unread_addresses, .. } =
+            traffic;
+        let known = KnownConnections { recorded, declared, unchecked, unread_addresses };
         let mut evaluation = Self::of_known(policies, stored, traffic, known);
         evaluation.table.add_requests(policies, traffic);
         evaluation
     }
 
-    /// The same for what is new in a `release`. The table has no other rows.
+    /// The same for a `release`. The table has only what it declares, and what is denied already to
+    /// or from its workloads.
     pub(crate) fn of_release(
         policies: &[&Resource],
         stored: &[Stored],
@@ -95,9 +97,27 @@ impl<'a> Evaluation<'a> {
         release: &'a Release,
     ) -> Self {
         let Release { declared, unchecked, .. } = release;
-        let known = KnownConnections { recorded: &traffic.edges, declared, unchecked };
+        let known = KnownConnections {
+            recorded: &traffic.edges,
+            declared,
+            unchecked,
+            ..Default::default()
+        };
         let mut evaluation = Self::of_known(policies, stored, traffic, known);
-        evaluation.table.rows.retain(|_, row| row.origin.is_some());
+
+        // Another namespace's policy in monitor mode blocks nothing.
+        let deciding = policies.iter().filter(|policy| {
+            policy.key().namespace == release.namespace || policy.mode() == Some(Mode::Protect)
+        });
+        let deciding: BTreeSet<_> = deciding.map(|policy| policy.key()).collect();
+        evaluation.table.rows.retain(|_, row| {
+            let ends = [&row.client, &row.server].into_iter().chain(row.calls.iter().flatten());
+            let mut workloads = ends.filter_map(workload_of);
+            let is_denied = row.entries.iter().any(|entry| deciding.contains(&entry.object));
+            row.origin.is_some()
+                || (is_denied
+                    && workloads.any(|workload| release.workloads.contains_key(&workload)))
+        });
         evaluation
     }
 

@@ -5,7 +5,7 @@
 use netenf_analysis::preflight::{Check, CheckName, CheckResult};
 use netenf_analysis::recorded_traffic::{GapCause, RecordedTraffic, TableGap};
 use netenf_api::ConditionType;
-use netenf_proposals::lifecycle::{Resource, has_time_limit};
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::text::Advice;
 
 use crate::message::{Level, UserMessage};
@@ -44,19 +44,16 @@ pub(crate) fn trial_checks(policy: &Resource, traffic: &RecordedTraffic) -> Vec<
     checks(policy, traffic, start_of_trial(policy), 0)
 }
 
-/// Says so if the source has lost flows during the trial of `policies`.
-pub(crate) fn warn_of_losses<'a>(
-    policies: impl Iterator<Item = &'a Resource>,
-) -> Option<UserMessage> {
-    let gap = policies.filter(|policy| has_time_limit(policy)).find_map(|policy| {
-        policy.gaps().iter().find(|gap| {
-            gap.until.as_ref().is_some_and(|time| time.0.as_second() >= start_of_trial(policy))
-        })
+/// The failed check, if the source has lost flows during the trial of `policy`.
+pub(crate) fn check_losses(policy: &Resource) -> Option<Check> {
+    let gap = policy.gaps().iter().find(|gap| {
+        gap.until.as_ref().is_some_and(|time| time.0.as_second() >= start_of_trial(policy))
     })?;
-    Some(Level::Warning.message(format!(
+    let message = format!(
         "blocked connections may be missing, because the source had a gap during the trial: {}",
         gap.reason
-    )))
+    );
+    Some(Check::failed(CheckName::Source, message, "let the trial end, and start another"))
 }
 
 fn start_of_trial(policy: &Resource) -> i64 {
@@ -113,7 +110,7 @@ fn check_gap(namespace: &str, gap: &TableGap, start: i64) -> Check {
     let (name, hint) = (CheckName::Unread, Advice::from(hint));
     Check {
         name,
-        result: if fails { CheckResult::Fail } else { CheckResult::Warn },
+        result: if fails { CheckResult::Fail } else { CheckResult::Note },
         message: describe(namespace, gap),
         hint: Some(if fails { hint.or_accept(name.as_str()) } else { hint }),
         details: Vec::new(),

@@ -42,8 +42,20 @@ impl MemoryStore {
         self.objects.iter().collect()
     }
 
-    fn promote(&self, request: &PromoteRequest) -> Result<Plan, RequestError> {
-        promote(self, &self.all(), request, || self.traffic())
+    /// Runs `step` for all objects, as single workloads.
+    fn run<T>(&self, step: impl FnOnce(Target<'_>, &RecordedTraffic) -> T) -> T {
+        let names = self.objects.iter().map(|stored| stored.object.key().name).collect();
+        step(Target { namespace: "shop", names: Some(&names) }, &self.traffic().unwrap())
+    }
+
+    fn promote(&self, mode: Mode, request: &PromoteRequest) -> Result<Plan, RequestError> {
+        request.check_ids(&self.all())?;
+        request.refuse_new_violations(self)?;
+        let mut plans = self.run(|target, traffic| match mode {
+            Mode::Monitor => monitor(self, &[target], request, traffic),
+            Mode::Protect => protect(self, &[target], request, traffic),
+        });
+        Ok(plans.remove("shop").unwrap()?.plan)
     }
 }
 
@@ -160,127 +172,115 @@ fn shortened(text: &str) -> String {
     text.replace("deployment-web-egress", "web").replace("kubectl netenf ", "")
 }
 
-/// A request to protect that accepts these checks and uncovered items.
-fn protect(checks: &[CheckName], uncovered: &str) -> PromoteRequest {
+/// A request that accepts these checks and uncovered items.
+fn accepting(checks: &[CheckName], uncovered: &str) -> PromoteRequest {
     PromoteRequest {
-        mode: Mode::Protect,
         requirements: Requirements { accept: checks.to_vec(), ..Requirements::default() },
         accept_uncovered: words(uncovered),
         ..PromoteRequest::default()
     }
 }
 
-fn protect_anyway() -> PromoteRequest {
-    protect(&CheckName::ACCEPTED_BY_NAME, "all")
+fn accepting_all() -> PromoteRequest {
+    accepting(&CheckName::ACCEPTED_BY_NAME, "all")
+}
+
+/// A policy in monitor mode whose violations are decided.
+fn decided_policy() -> Resource {
+    let mut decided = fixture::policy();
+    decided.status.as_mut().unwrap().violations.clear();
+    decided.into()
 }
 
 #[rstest]
 #[case::to_monitor(
     proposal(),
+    Mode::Monitor,
     PromoteRequest::default(),
     "convert to monitor | [to monitor] | promoted (monitor) | undo with demote --to proposal web -n shop"
 )]
-#[case::already_monitors(
-    policy(Mode::Monitor),
-    PromoteRequest::default(),
-    "policy shop/web is already in monitor mode; --protect makes it deny connections"
-)]
-#[case::failed_checks(proposal(), protect(&[], ""), "FAIL window | FAIL uncovered")]
-#[case::some_are_accepted(proposal(), protect(&[CheckName::Window], "u3f9k"), "FAIL uncovered")]
-#[case::items_are_not_accepted_by_name(proposal(), protect(&[CheckName::Window, CheckName::Uncovered], ""), "FAIL uncovered")]
+#[case::already_monitors(policy(Mode::Monitor), Mode::Monitor, PromoteRequest::default(), "")]
+#[case::failed_checks(proposal(), Mode::Protect, accepting(&[], ""), "FAIL window | FAIL uncovered | FAIL unseen | FAIL monitor")]
+#[case::some_are_accepted(proposal(), Mode::Protect, accepting(&[CheckName::Window, CheckName::Unseen, CheckName::Monitor], "u3f9k"), "FAIL uncovered")]
+#[case::items_are_not_accepted_by_name(proposal(), Mode::Protect,
+    accepting(&[CheckName::Window, CheckName::Unseen, CheckName::Monitor, CheckName::Uncovered], ""), "FAIL uncovered")]
 #[case::all_are_accepted(
     proposal(),
-    protect_anyway(),
+    Mode::Protect,
+    accepting_all(),
     "convert to protect | [to protect] | promoted (protect) | undo with demote --to proposal web -n shop"
 )]
+#[case::violations_cannot_be_accepted(policy(Mode::Monitor), Mode::Protect, accepting_all(), "")]
 #[case::from_monitor(
-    policy(Mode::Monitor),
-    protect_anyway(),
-    "replace protect | [to protect] | promoted (protect) | undo with demote --to monitor web -n shop"
+    decided_policy(),
+    Mode::Protect,
+    accepting_all(),
+    "replace protect | [to protect] | promoted (protect) | undo with demote web -n shop"
 )]
-#[case::no_rules(without_rules(policy(Mode::Monitor)), protect_anyway(), "FAIL rules")]
-#[case::deny_all(without_rules(policy(Mode::Monitor)), PromoteRequest { deny_all: DenyAll::Accept, ..protect_anyway() },
-    "replace protect | [to protect] | promoted (protect) | undo with demote --to monitor web -n shop")]
-#[case::unknown_item(proposal(), protect(&[], "u0000"),
+#[case::no_rules(
+    without_rules(decided_policy()),
+    Mode::Protect,
+    accepting_all(),
+    "replace protect | [to protect] | promoted (protect) | undo with demote web -n shop"
+)]
+#[case::unknown_item(proposal(), Mode::Protect, accepting(&[], "u0000"),
     "refused: the selected policies have no uncovered connection with the id \"u0000\"")]
 fn plans_a_promotion(
     #[case] object: Resource,
+    #[case] mode: Mode,
     #[case] request: PromoteRequest,
     #[case] expected: &str,
 ) {
-    assert_eq!(described(MemoryStore::with([object]).promote(&request)), expected);
+    assert_eq!(described(MemoryStore::with([object]).promote(mode, &request)), expected);
 }
 
 #[rstest]
-#[case::monitor(PromoteRequest::default(), 1)]
-#[case::protect(protect_anyway(), 0)]
-fn a_refused_object_only_stops_others_from_protecting(
-    #[case] request: PromoteRequest,
-    #[case] operations: usize,
-) {
+fn an_unknown_field_stops_the_whole_promotion(#[values(Mode::Monitor, Mode::Protect)] mode: Mode) {
     let mut store = MemoryStore::with([proposal(), named("other", proposal())]);
     store.objects[0].unknown_fields = words("spec.kubernetes.podSelektor");
-    let plan = store.promote(&request).unwrap();
-    assert_eq!((plan.has_errors(), plan.operations.len()), (true, operations));
-}
-
-#[rstest]
-#[case::cluster(true, false, true)]
-#[case::intended(true, true, false)]
-#[case::folder(false, false, false)]
-fn skipping_monitor_mode_is_risky_on_a_cluster(
-    #[case] is_cluster: bool,
-    #[case] accepts_skipping_monitor: bool,
-    #[case] is_risky: bool,
-) {
-    let store = MemoryStore { is_cluster, ..MemoryStore::with([proposal()]) };
-    let plan =
-        store.promote(&PromoteRequest { accepts_skipping_monitor, ..protect_anyway() }).unwrap();
-    // Argo CD delivered the proposal, which is a warning of its own on a cluster.
-    let warnings = usize::from(is_risky) + usize::from(is_cluster);
-    assert_eq!((plan.skips_monitor_mode, plan.warnings.len()), (is_risky, warnings));
+    assert_eq!(
+        described(store.promote(mode, &accepting_all())),
+        "refused: proposal shop/web has the unknown field spec.kubernetes.podSelektor"
+    );
 }
 
 #[test]
 fn accepted_checks_do_not_cover_violations_after_the_review() {
     let mut seen = fixture::policy();
     seen.status.as_mut().unwrap().violations.pop();
-    let request = PromoteRequest { reviewed: vec![seen.into()], ..protect_anyway() };
-    let plan = MemoryStore::with([policy(Mode::Monitor)]).promote(&request);
+    let request = PromoteRequest { reviewed: vec![seen.into()], ..accepting_all() };
+    let plan = MemoryStore::with([policy(Mode::Monitor)]).promote(Mode::Protect, &request);
     assert_eq!(described(plan), "refused: policy shop/web has the new violation c074ee3d8");
 }
 
 #[test]
-fn an_ignored_proposal_is_only_promoted_by_name() {
+fn a_proposal_is_ignored_until_a_person_undoes_that() {
     let store = MemoryStore::with([proposal()]);
     let store = MemoryStore::with(ignore(&store, &store.all()).objects().cloned());
-    let promoted = |is_by_name| {
-        let plan = store.promote(&PromoteRequest { is_by_name, ..PromoteRequest::default() });
-        plan.unwrap().operations.len()
-    };
-    assert_eq!((promoted(false), promoted(true)), (0, 1));
     assert_eq!(described(Ok(ignore(&store, &store.all()))), "ignored");
     let plan = unignore(&store, &store.all());
     assert_eq!(described(Ok(plan)), "replace proposal | [no longer ignored] | no longer ignored");
 }
 
 #[rstest]
-#[case::one_step(vec![policy(Mode::Protect)], None,
+#[case::to_monitor(vec![policy(Mode::Protect)], DemotionTarget::Monitor,
     "replace monitor | [protect to monitor] | demoted (monitor) | undo with promote --protect web -n shop")]
-#[case::from_monitor(vec![policy(Mode::Monitor)], None,
+#[case::again(vec![policy(Mode::Monitor)], DemotionTarget::Monitor,
+    "note: the policies are in monitor mode already; --to proposal turns them into proposals")]
+#[case::from_monitor(vec![policy(Mode::Monitor)], DemotionTarget::Proposal,
     "convert to proposal | [policy to proposal] | demoted (proposal) | undo with promote web -n shop")]
-#[case::two_steps(vec![without_rules(policy(Mode::Protect))], Some(DemotionTarget::Proposal),
-    "convert to proposal | [policy to proposal] | demoted (proposal) | undo with promote --protect --deny-all web -n shop")]
-#[case::over_a_leftover(vec![leftover(), policy(Mode::Monitor)], None,
+#[case::two_steps(vec![policy(Mode::Protect)], DemotionTarget::Proposal,
+    "convert to proposal | [policy to proposal] | demoted (proposal) | undo with promote web -n shop")]
+#[case::over_a_leftover(vec![leftover(), policy(Mode::Monitor)], DemotionTarget::Proposal,
     "replace proposal | delete policy | [policy to proposal] | demoted (proposal) | undo with promote web -n shop")]
-#[case::a_proposal(vec![proposal()], None, "refused: no policy is selected; proposals cannot be demoted")]
+#[case::a_proposal(vec![proposal()], DemotionTarget::Monitor, "refused: no policy is selected; proposals cannot be demoted")]
 fn plans_a_demotion(
     #[case] objects: Vec<Resource>,
-    #[case] target: Option<DemotionTarget>,
+    #[case] target: DemotionTarget,
     #[case] expected: &str,
 ) {
     let store = MemoryStore::with(objects);
-    assert_eq!(described(demote(&store, &store.all(), target)), expected);
+    assert_eq!(described(demote(&store, &[store.all()], target).remove(0)), expected);
 }
 
 #[rstest]
@@ -402,13 +402,17 @@ fn a_rollback_says_how_blocking_changes(
 #[case::reverted(
     Mode::Monitor,
     None,
-    "refused: no selected policy is in protect mode; its time limit may have passed"
+    "refused: no selected policy of shop is in protect mode; its trial may have ended"
 )]
 fn plans_a_confirmation(#[case] mode: Mode, #[case] limit: Option<i64>, #[case] expected: &str) {
-    let mut object = policy(mode);
+    let mut policy = fixture::policy();
+    policy.status = None;
+    let mut object = crate::new_policy::in_mode(policy.into(), mode);
     lifecycle::set_time_limit(&mut object, limit);
     let store = MemoryStore { is_cluster: true, ..MemoryStore::with([object]) };
-    assert_eq!(described(confirm(&store, &store.all())), expected);
+    let requirements = accepting_all().requirements;
+    let outcome = store.run(|target, traffic| confirm(&store, target, &requirements, traffic));
+    assert_eq!(described(outcome.map(|outcome| outcome.plan)), expected);
 }
 
 #[test]

@@ -33,7 +33,8 @@ use crate::table::{Entry, Evaluation, Listing, Row, workload_of};
 pub(crate) fn add_entries(store: &impl StoreView, changes: &Changes, index: &Index, row: &mut Row) {
     for direction in DIRECTIONS {
         let (subject, _) = row.subject_and_peer(direction);
-        let own = own_policy::find(changes.objects(store), index, subject, direction);
+        let own = own_policy::find(changes.objects(store), index, subject, direction)
+            .or_else(|| find_without_workload(store, changes, index, subject, direction));
         let closing = subject
             .namespace
             .as_ref()
@@ -64,6 +65,29 @@ pub(crate) fn add_entries(store: &impl StoreView, changes: &Changes, index: &Ind
             row.entries.extend(Entry::unlisted(boundary, row, index));
         }
     }
+}
+
+/// A hand-written policy that names no workload, and selects the pods of `subject`.
+fn find_without_workload<'a>(
+    store: &'a impl StoreView,
+    changes: &'a Changes,
+    index: &Index,
+    subject: &PeerRef,
+    direction: Direction,
+) -> Option<&'a Resource> {
+    let mut unnamed = store.objects_in(subject.namespace.as_ref()?).filter(|object| {
+        object.target_ref().is_none()
+            && object.direction() == Some(direction)
+            && !default_deny::is_default_deny(object)
+            && !boundary::is_member(object)
+    });
+    let found = unnamed.find(|object| selects(object, &pods(store, index, subject)))?;
+    changes.get(store, &found.key())
+}
+
+fn selects(object: &Resource, pods: &[Endpoint]) -> bool {
+    let mut pods = pods.iter().filter_map(Endpoint::as_pod);
+    pods.any(|pod| own_policy::pods_of(object).matches(&pod.labels))
 }
 
 /// The boundary at one end of `row`, unless it lists the call, or it or an exception allows it.
@@ -107,11 +131,6 @@ fn applies_to(
 ) -> bool {
     let Some(workload) = workload_of(subject) else { return false };
     let pods = pods(store, index, subject);
-    let selects = |object: &Resource| {
-        pods.iter()
-            .filter_map(Endpoint::as_pod)
-            .any(|pod| own_policy::pods_of(object).matches(&pod.labels))
-    };
     // A policy without a workload is for all of its pods. An unknown name may be one of a known workload.
     let is_covered = store.objects_in(&workload.namespace).any(|other| {
         let may_be_own = other.target_ref().is_none() || !index.has_workload(&workload);
@@ -119,14 +138,14 @@ fn applies_to(
             && other.direction() == closing.direction()
             && !default_deny::is_default_deny(other)
             && !boundary::is_member(other)
-            && selects(other)
+            && selects(other, &pods)
     });
     // The others are monitored before a default-deny begins to select them.
     let is_closed_at_once = index.has_objects_in(&workload.namespace)
         && (workload.is_short_lived() || !index.has_workload(&workload));
     !is_covered
         && !index.is_host_network(&workload)
-        && (is_closed_at_once || (store.find(&closing.key()).is_some() && selects(closing)))
+        && (is_closed_at_once || (store.find(&closing.key()).is_some() && selects(closing, &pods)))
 }
 
 /// Removes the unlisted entries of ends that are not known to deny their call.

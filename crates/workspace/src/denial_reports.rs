@@ -1,10 +1,10 @@
 //! What the agent knows about blocking: whether it sees it, and whether it happens at all.
 
+use netenf_analysis::preflight::{Check, CheckName};
 use netenf_api::FlowSourceStatus;
 use netenf_api::flow_source::{DROPS_VISIBLE, NOT_ENFORCED, ON_NO_NODE};
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
-use netenf_workflow::{Level, UserMessage};
 
 use crate::workspace::Workspace;
 
@@ -31,22 +31,19 @@ impl DenialReports {
         ))
     }
 
-    /// The reasons why a trial without violations may prove nothing.
-    pub fn warnings(&self) -> impl Iterator<Item = UserMessage> + use<> {
+    /// The failed checks, if a trial without violations would prove nothing.
+    pub(crate) fn checks(&self) -> Vec<Check> {
         let unseen = self.0.condition(DROPS_VISIBLE).filter(|visible| visible.status == "False");
         let unseen = unseen.map(|visible| {
-            let allow = Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"]);
-            Level::Warning
-                .message(visible.message.clone())
-                .with_hint(advice!["test your application; to open a connection, run ", allow])
+            let hint = "make the source report blocked connections, or a trial cannot show them";
+            Check::failed(CheckName::Source, visible.message.clone(), hint)
         });
         let unenforced = self.unenforced().map(|text| {
             let install = Subcommand::Install.with(["--enforce"]);
-            Level::Warning.message(text).with_hint(advice![
-                "turn on policies in the network plugin; if it has none, run ",
-                install
-            ])
+            let hint =
+                advice!["turn on policies in the network plugin; if it has none, run ", install];
+            Check::failed(CheckName::Enforcer, text, hint)
         });
-        unseen.into_iter().chain(unenforced)
+        unseen.into_iter().chain(unenforced).collect()
     }
 }

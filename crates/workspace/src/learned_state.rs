@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::mem;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::coverage::RecordedInput;
 use netenf_analysis::monitor::merge_violations;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::recorded_traffic::{
@@ -61,6 +62,9 @@ pub struct LearnedState {
     /// The first and the last second of each period with flows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     recorded: Vec<(i64, i64)>,
+    /// The recordings with flows that could not be read.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    unreadable: Vec<RecordedInput>,
     /// The time in which the calls of each namespace were recorded.
     #[serde(skip)]
     active: BTreeMap<String, RecordedTime>,
@@ -141,6 +145,11 @@ impl LearnedState {
         self.add_within(learned, LIMITS);
     }
 
+    /// Keeps those of the `inputs` that could not be read completely.
+    pub(crate) fn add_unreadable(&mut self, inputs: &[RecordedInput]) {
+        self.unreadable.extend(inputs.iter().filter(|input| input.problem.is_some()).cloned());
+    }
+
     /// Adds denials by policies of others. A repeated one adds to the count of its entry.
     pub(crate) fn add_denials(&mut self, denials: Vec<Violation>) {
         let known = mem::take(&mut self.denied_by_others);
@@ -214,7 +223,10 @@ impl LearnedState {
             is_complete: self.dropped.edges == 0,
             declared: Vec::new(),
             unchecked: Vec::new(),
+            is_source_unread: false,
+            unread_addresses: Vec::new(),
             unread: Vec::new(),
+            unreadable: self.unreadable.clone(),
             active: self.active.clone(),
             source: None,
             discovering: std::collections::BTreeSet::new(),

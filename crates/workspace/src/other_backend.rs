@@ -35,8 +35,8 @@ pub fn refuse_change(cluster: &Connection, backend: Backend) -> Result<(), Comma
     .with_hint("3. repeat this command, let the agent learn, and promote each namespace again"))
 }
 
-/// Warns of what an earlier provider has left.
-pub fn warn_of_leftovers(cluster: &Connection, backend: Backend) -> Option<UserMessage> {
+/// Describes what an earlier provider has left.
+pub fn describe_leftovers(cluster: &Connection, backend: Backend) -> Option<UserMessage> {
     // The promotion of a namespace checks this again, so a failure changes nothing.
     let objects = list(cluster).unwrap_or_default();
     let others = keys(&objects, backend);
@@ -44,7 +44,7 @@ pub fn warn_of_leftovers(cluster: &Connection, backend: Backend) -> Option<UserM
         return None;
     }
     let hint = format!("once the new agent runs, delete them with {}", deletion(&others, &objects));
-    Some(Level::Warning.message(describe(&others, backend)).with_hint(hint))
+    Some(Level::Info.message(describe(&others, backend)).with_hint(hint))
 }
 
 /// Fails if the promotion of a namespace would build on such `objects`.

@@ -3,11 +3,13 @@
 //! The store itself writes over newer counts. Only the command can judge a new connection, so it
 //! reads, checks and asks again.
 
+use std::collections::BTreeSet;
+
 use netenf_workflow::Level;
 
 use crate::error::CommandError;
 use crate::reporter::Reporter;
-use crate::step::{NamespaceSet, Outcomes};
+use crate::step::Outcomes;
 
 const ATTEMPTS: usize = 4;
 
@@ -25,27 +27,26 @@ pub fn on_new_traffic<T>(
     command()
 }
 
-/// Runs `command` for the `namespaces`, and again for those whose write has met new traffic.
+/// Runs `command` for all its targets, and again for the namespaces whose write has met new traffic.
 pub fn each_on_new_traffic(
     reporter: &Reporter,
-    namespaces: &NamespaceSet,
-    mut command: impl FnMut(&NamespaceSet) -> Result<Outcomes, CommandError>,
+    mut command: impl FnMut(Option<&BTreeSet<String>>) -> Result<Outcomes, CommandError>,
 ) -> Result<Outcomes, CommandError> {
-    let mut outcomes = command(namespaces)?;
+    let mut outcomes = command(None)?;
     for attempt in 2..=ATTEMPTS {
-        let mut again = Vec::new();
+        let mut again = BTreeSet::new();
         for (namespace, outcome) in &outcomes {
             if let Err(error) = outcome
                 && error.is_traffic_conflict()
             {
                 report_retry(reporter, error, attempt);
-                again.push(namespace.clone());
+                again.insert(namespace.clone());
             }
         }
         if again.is_empty() {
             break;
         }
-        outcomes.extend(command(&NamespaceSet::named(again))?);
+        outcomes.extend(command(Some(&again))?);
     }
     Ok(outcomes)
 }

@@ -31,7 +31,7 @@ fn newer_tables_are_named_and_stay_until_they_are_deleted() {
     }
     let team = create_team(&plane, "shop");
     for (command, part) in [
-        ("promote namespace/shop", "other namespaces: it has"),
+        ("promote namespace/shop --scope workload", "other namespaces: it has"),
         ("diff namespace/shop", "table of shop cannot be read (it has"),
     ] {
         let output = team.plugin(&format!("{command} -n shop")).output().unwrap();

@@ -14,7 +14,7 @@ use crate::admin;
 
 const TIMEOUT: Duration = Duration::from_mins(2);
 
-const APPLY: &str = "apply --enforcer calico --form native --settle 0s";
+const APPLY: &str = "apply --enforcer calico --scope workload --form native --settle 0s";
 
 #[test]
 fn nothing_follows_a_policy_until_the_api_server_has_answered() {
@@ -83,8 +83,8 @@ fn running_workloads_need_consent_and_get_default_deny_last() {
     shop.replace("192.0.2.0/24", "pay.example.com:443");
     let causes = [
         "apply-running/deployment/db, apply-running/deployment/web; monitor",
-        "deployment/debug; add",
-        "pay.example.com 443/TCP; follow",
+        "gap: apply-running/deployment/debug: it runs",
+        "pay.example.com 443/TCP: a NetworkPolicy cannot",
     ];
     shop.expect(APPLY, 1, &causes);
     let accepted = format!("{APPLY} --accept running,isolated,uncovered");
@@ -116,9 +116,7 @@ fn running_workloads_need_consent_and_get_default_deny_last() {
     shop.replace("world:8080", "world:8081");
     shop.expect(APPLY, 1, &["apply-running/deployment-web-ingress; rename"]);
     shop.expect(&format!("{APPLY} --accept replaced"), 0, &[]);
-    shop.expect("derive --against cluster", 0, &["0 declared connections blocked, 0 allowed"]);
-    shop.kubectl.run("delete networkpolicy deployment-db-ingress");
-    shop.expect("derive --against cluster", 1, &["deployment/db 5432/TCP (by ingress)"]);
+    shop.expect("apply --enforcer calico", 1, &["add --scope workload"]);
 }
 
 #[test]
@@ -145,7 +143,7 @@ fn workloads_wait_for_the_status_of_cilium_and_for_their_servers() {
         let condition = json!({"type": "Valid", "status": status, "message": "as the test says", "lastTransitionTime": "2026-01-01T00:00:00Z"});
         shop.kubectl.patch_status(&object, &json!({"status": {"conditions": [condition]}}));
     };
-    let apply = "apply --enforcer cilium --settle 0s";
+    let apply = "apply --enforcer cilium --scope workload --settle 0s";
     shop.expect(
         &format!("{apply} --timeout 1s"),
         3,
@@ -175,7 +173,7 @@ fn gaps_and_unrendered_workloads_need_consent() {
     shop.expect(
         &apply,
         1,
-        &["web -> pg.data.svc 5432/TCP", "unknown-clients -> apply-gaps/deployment/db 5432/TCP"],
+        &["pg.data.svc names a Service that is unknown", "no client found for 5432/TCP"],
     );
     let release =
         "apiVersion: helm.toolkit.fluxcd.io/v2\nkind: HelmRelease\nmetadata: {name: more}\n---\n";
@@ -183,7 +181,7 @@ fn gaps_and_unrendered_workloads_need_consent() {
     shop.expect(
         &format!("{apply} --accept uncovered"),
         1,
-        &["helmrelease/more; add their manifests"],
+        &["helmrelease/more: its workloads are not rendered"],
     );
     let plan = shop.expect(&format!("{apply} --accept uncovered,unrendered"), 0, &[]);
     assert!(!plan.contains("networkpolicy/default-deny"), "{plan}");
@@ -211,7 +209,7 @@ fn what_the_manifest_removed_is_removed_whatever_created_the_object() {
         shop.kubectl.run("scale deployment api --replicas=3");
         shop.replace(RULE, "");
         shop.replace(VARIABLE, "");
-        let mut command = format!("{APPLY} --accept running,uncovered");
+        let mut command = format!("{APPLY} --accept running,uncovered,open");
         if verb == "create" {
             shop.expect(&command, 3, &["keeps the rules in spec.ingress", "--force-conflicts"]);
             command.push_str(" --force-conflicts");

@@ -22,17 +22,21 @@ fn every_form_passes_strict_validation() {
         .flat_map(|it| SETS.map(|set| it.join("corpora/manifests").join(set).join("input")));
     let files: String = sets.map(|path| format!(" -f {}", path.display())).collect();
     let mut namespaces = BTreeSet::from(["default".to_owned()]);
-    for flags in
-        ["calico --order-for argo-cd", "cilium", "calico --form protect", "calico --form proposal"]
-    {
+    for flags in [
+        "calico --direction egress",
+        "calico --scope workload --order-for argo-cd",
+        "cilium --scope workload --form native",
+        "calico --scope workload --form protect",
+        "calico --form proposal",
+    ] {
         let output = shop
-            .command(&format!("derive --allow-hints --from-cluster{files} --enforcer {flags}"))
+            .command(&format!("derive --allow-hints --accept isolated,uncovered,open --from-cluster{files} --enforcer {flags}"))
             .output()
             .unwrap();
         assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
         let text = String::from_utf8(output.stdout).unwrap();
         let objects: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
-        assert!(objects.len() >= 4, "{text}");
+        assert!(objects.len() >= 3, "{text}");
         for name in objects.iter().map(|it| it["metadata"]["namespace"].as_str().unwrap()) {
             if namespaces.insert(name.to_owned()) {
                 shop.kubectl.apply(

@@ -28,7 +28,10 @@ fn derive(folder: &TempDir, arguments: &[&str]) -> (i32, String, String) {
         .env_clear()
         .env("HOME", folder.path())
         .env("PATH", std::env::join_paths(programs).unwrap());
-    command.current_dir(folder).args(["derive", "--enforcer=calico"]).args(arguments);
+    command
+        .current_dir(folder)
+        .args(["derive", "--enforcer=calico", "--scope=workload", "--form=native"])
+        .args(arguments);
     run(command)
 }
 
@@ -92,7 +95,10 @@ fn a_chart_is_rendered_by_helm_with_its_values() {
 fn running_workloads_give_the_policies_of_their_manifests() {
     let shop = Shop::new(admin(), "derive-running");
     let running = |flags: &str| {
-        run(admin().plugin(&format!("derive --enforcer calico -n {}{flags}", shop.namespace)))
+        run(admin().plugin(&format!(
+            "derive --enforcer calico --scope workload -n {}{flags}",
+            shop.namespace
+        )))
     };
     shop.kubectl.apply(
         &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": shop.namespace}}),
@@ -101,12 +107,14 @@ fn running_workloads_give_the_policies_of_their_manifests() {
     assert!(code == 1 && messages.contains("no workload runs in derive-running"), "{messages}");
 
     shop.kubectl.run(&format!("apply -f {}", shop.file.path().display()));
-    let (_, expected, _) = run(shop.command("derive --enforcer calico --from-cluster"));
+    let (_, expected, _) =
+        run(shop.command("derive --enforcer calico --scope workload --from-cluster"));
     let (code, policies, messages) = running(" --read-secrets");
     assert_eq!((code, policies), (0, expected), "{messages}");
 
-    let (code, explained, messages) = running(" --explain");
-    assert!(code == 0 && messages.contains("add --read-secrets"), "{messages}");
+    let (code, _, messages) = running("");
+    assert!(code == 1 && messages.contains("add --read-secrets"), "{messages}");
+    let (_, explained, _) = running(" --explain");
     assert!(explained.contains("no client found for 5432/TCP"), "{explained}");
     assert!(!running(" --explain --read-secrets").1.contains("example-password"));
 }
@@ -128,7 +136,7 @@ stringData:
 ";
     write(&folder, "templates/all.yaml", template);
     let apply = |flags: &str| {
-        let words = "apply --enforcer calico --form native --default-deny none --settle 0s";
+        let words = "apply --enforcer calico --settle 0s";
         let mut command = admin().plugin(&format!("{words} -n apply-chart --release shop{flags}"));
         command.env("PATH", peer_program("helm").with_file_name(""));
         command.arg("--chart").arg(folder.path().join(FOLDER));

@@ -25,8 +25,9 @@ fn workloads_and_gated_pods_wait_for_the_agent() {
     shop.kubectl.run(
         "create clusterrolebinding gates --clusterrole=gates --serviceaccount=netenf:netenf-agent",
     );
-    let apply = "apply --enforcer calico --settle 0s --scheduling-gates";
-    let protect = "apply --enforcer calico --settle 0s --form protect --timeout 1s";
+    let apply = "apply --enforcer calico --scope workload --settle 0s --scheduling-gates";
+    let protect =
+        "apply --enforcer calico --scope workload --settle 0s --form protect --timeout 1s";
     shop.expect(
         protect,
         3,
@@ -81,9 +82,15 @@ fn workloads_and_gated_pods_wait_for_the_agent() {
 }
 
 #[rstest]
-#[case::default_form("apply", "workloadnetworkpolicy/deployment-db-ingress applied")]
-#[case::gates("apply --scheduling-gates", "workloadnetworkpolicy/deployment-db-ingress applied")]
-#[case::proposals("apply --scope application", "deployment-db-ingress created")]
+#[case::default_form(
+    "apply --scope workload",
+    "workloadnetworkpolicy/deployment-db-ingress applied"
+)]
+#[case::gates(
+    "apply --scope workload --scheduling-gates",
+    "workloadnetworkpolicy/deployment-db-ingress applied"
+)]
+#[case::proposals("apply", "deployment-db-ingress created")]
 fn apply_waits_for_an_agent_that_restarts(#[case] verb: &str, #[case] expected: &str) {
     let plane = plane();
     let (account, shop) = (account(&plane), Shop::new(plane.admin(), "shop"));
@@ -109,7 +116,7 @@ fn apply_does_not_wait_for_an_agent_that_stopped_long_ago() {
         .run(&format!("patch lease/netenf-controller --type=merge -p={renewal}"));
 
     let output = shop.expect(
-        "apply --enforcer calico --settle 0s",
+        "apply --enforcer calico --scope workload --settle 0s",
         0,
         &["shop/networkpolicy/deployment-db-ingress applied"],
     );
@@ -122,7 +129,7 @@ fn saved_proposals_join_what_the_agent_learns() {
     let namespace = crate::namespace::Namespace::new(plane.admin(), "shop", (&feed, &agent));
     let shop = Shop::new(plane.admin(), "shop");
     shop.expect(
-        "derive --enforcer calico --save",
+        "derive --enforcer calico --scope workload --save",
         0,
         &["deployment-web-egress created", "left out 1 object"],
     );
@@ -163,7 +170,7 @@ fn creates_proposal(request: &Request, stage: Stage) -> bool {
 
 #[rstest]
 #[case("derive --save")]
-#[case("apply --scope application --settle 0s")]
+#[case("apply --settle 0s")]
 fn a_proposal_that_the_agent_creates_meanwhile_is_merged(#[case] verb: &str) {
     let environment = Environment::start();
     let Environment { plane, feed, agent, .. } = &environment;
@@ -221,11 +228,11 @@ fn apply_names_the_recorded_calls_that_the_manifests_lack() {
     namespace.learn("cache:6379");
     shop.kubectl.run(&format!("apply -f {}", shop.file.path().display()));
     let output = shop.expect(
-        "apply --enforcer calico --dry-run",
+        "apply --enforcer calico --scope workload --dry-run",
         1,
-        &["deployment-web-egress fails the preflight", "shop/web -> shop/cache 6379/TCP"],
+        &["deny recorded calls", "shop/deployment/web -> shop/deployment/cache 6379/TCP"],
     );
-    assert!(!output.contains("shop/db 5432/TCP"), "{output}");
+    assert!(!output.contains("/db 5432/TCP"), "{output}");
 }
 
 #[test]
@@ -241,11 +248,11 @@ fn nothing_is_written_that_an_agent_for_istio_cannot_enforce() {
     shop.kubectl.wait("the agent names its backend", |it| {
         it.run("get flowsources -A -o=jsonpath={..backend}") == "istio"
     });
-    for verb in ["apply --form protect", "derive --save"] {
+    for verb in ["apply --scope workload --form protect", "derive --save"] {
         shop.expect(&format!("{verb} --enforcer calico"), 1, &["Istio"]);
     }
     assert_eq!(shop.names("wnp,wnpp,networkpolicies,deployments"), "");
     shop.expect("apply --enforcer calico --settle 0s", 0, &["deployment/web applied"]);
     assert_eq!(shop.names("wnp"), "");
-    assert!(shop.names("networkpolicies").contains("deployment-web-egress"));
+    assert!(shop.names("networkpolicies").contains("application-shop-ingress"));
 }

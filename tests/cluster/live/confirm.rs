@@ -13,7 +13,8 @@ use super::scenario::{Scenario, provider};
 use super::source::{Provider, Source};
 use crate::agent::Agent;
 
-const PROTECT: &str = "promote --protect --accept window,new-rules,enforcer,dns,restart,source";
+const PROTECT: &str =
+    "promote --protect --accept window,new-rules,enforcer,dns,restart,source,unseen";
 const CONFIRM: &str = "confirm --wait 0s";
 const CHECK: &str = "confirm --dry-run";
 

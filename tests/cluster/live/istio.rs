@@ -117,6 +117,7 @@ fn refuses_lines_from_other_namespaces() {
     shipper.write_in("mesh-tenant", &[scenario.flows.ztunnel(70)]).unwrap();
     await_eq(|| scenario.counter("unreadable"), &1);
     assert!(scenario.source()["unreadableSample"].to_string().contains("--ztunnel-namespace"));
+    assert!(scenario.source()["lastUnreadable"].is_null());
     shipper.write_in("istio-system", &[scenario.flows.ztunnel(71)]).unwrap();
     await_eq(|| scenario.counter("unreadable"), &2);
     shipper.write_in("mesh", &[scenario.flows.ztunnel(80)]).unwrap();
@@ -136,6 +137,7 @@ fn counts_unknown_and_repeated_lines() {
     scenario.await_counts(&[(80, 1), (81, 1)]);
     await_eq(|| ["unreadable", "repeated"].map(|name| scenario.counter(name)), &[3, 1]);
     assert!(scenario.source()["unreadableSample"].to_string().contains("surprising"));
+    assert!(scenario.source()["lastUnreadable"].is_string());
     scenario.await_reason(&agent, "Streaming");
 }
 

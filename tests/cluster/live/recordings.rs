@@ -14,6 +14,7 @@ use super::api::{Api, await_eq, await_that, elements};
 use super::flow::time;
 use super::source::provider_with_tls;
 use crate::agent::{Agent, account};
+use crate::kubectl::Kubectl;
 
 /// The kinds that are created, with owners before what they own.
 const KINDS: [&str; 6] =
@@ -51,11 +52,10 @@ fn calico_gives_rules_violations_and_a_gap_for_its_restart() {
     let diff = replay.await_output("diff -n shop", &expected);
     assert!(!diff.contains("allow <- other/"), "{diff}");
 
-    let accepted = "--accept window,new-rules,declared,traffic,source --deny-uncovered all";
-    replay.await_output(
-        &format!("promote statefulset-db-ingress -n shop --protect {accepted}"),
-        &["protect)"],
-    );
+    // The label sets the mode directly, whatever is undecided.
+    Kubectl::new(replay.plane.admin(), "shop")
+        .run("label wnpp/statefulset-db-ingress networkenforcer.kubewarden.io/promote=protect");
+    replay.await_output("get statefulset-db-ingress -n shop", &[" protect "]);
     goldmane.roll_over(&Window::new(window_start(1), &windows("calico/denied").concat()).unwrap());
     replay.await_output(
         "violations -n shop",

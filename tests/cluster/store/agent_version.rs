@@ -51,20 +51,22 @@ fn only_reading_and_the_way_back_work_with_an_older_agent(#[case] sign: Sign, #[
     let manifests = format!("-f {} --enforcer other", manifest.display());
     for words in [
         PROMOTE,
-        "promote namespace/shop",
+        "promote namespace/shop --scope workload",
         &format!("promote other --output-dir {}", output.display()),
-        &format!("promote namespace/shop --output-dir {}", output.display()),
+        &format!("promote namespace/shop --scope workload --output-dir {}", output.display()),
         "allow --from deployment/web --to 203.0.113.7:443",
         "ignore other",
         "relearn --all --yes",
         &format!("derive {manifests} --save"),
-        &format!("apply {manifests} --form protect --accept isolated"),
+        &format!("apply {manifests} --scope workload --form protect --accept unread,isolated"),
     ] {
         user.expect(words, 3, cause);
     }
     user.expect(PROMOTE, 3, "with kubectl netenf install");
 
-    for words in ["get", "export", "promote other --dry-run", "promote other --dry-run=server"] {
+    for words in
+        ["get", "export --accept dns", "promote other --dry-run", "promote other --dry-run=server"]
+    {
         user.run(words);
     }
     assert_eq!(stored(), before);
@@ -72,7 +74,7 @@ fn only_reading_and_the_way_back_work_with_an_older_agent(#[case] sign: Sign, #[
 
     user.run("demote namespace/shop --suspend --timeout 0s");
     assert!(is_suspended(&shop));
-    user.expect("promote namespace/shop --resume", 3, cause);
+    user.expect("promote namespace/shop --resume --accept dns", 3, cause);
 
     user.run("demote namespace/shop --to monitor --timeout 0s");
     assert_eq!(shop.get(POLICY).unwrap()["spec"]["mode"], "monitor");

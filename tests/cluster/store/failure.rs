@@ -19,7 +19,7 @@ use crate::proxy::proxied;
 #[case::label("newer-label", json!({"metadata": {"labels": {"team": "a"}}}), "", 0, "")]
 #[case::rules("newer-rules", json!({"spec": {"kubernetes": {"egress": [{}]}}}), "", 3, "changed since it was read")]
 #[case::violation("newer-violation", json!({"status": {"violations": [violation(80)]}}), "", 1, "203.0.113.7")]
-#[case::accepted("newer-accepted", json!({"status": {"violations": [violation(80)]}}), ",traffic", 3, "changed since it was read")]
+#[case::not_accepted_by_name("newer-accepted", json!({"status": {"violations": [violation(80)]}}), ",traffic", 1, "1 undecided connection")]
 fn only_what_the_preflight_showed_is_enforced(
     #[case] namespace: &'static str,
     #[case] patch: Value,

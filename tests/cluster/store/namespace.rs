@@ -37,11 +37,11 @@ fn a_trial_is_confirmed_only_when_its_denials_are_decided() {
     shop.learn("db:5432");
     user.expect(PROTECT, 1, "run kubectl netenf promote namespace/shop first");
     user.expect(
-        "promote namespace/shop",
+        "promote namespace/shop --scope workload",
         0,
         "4 policies created for directions without traffic (monitor)",
     );
-    assert_eq!(user.column("get", "STATE"), ["monitor"; 6]);
+    assert_eq!(user.column("get", "STATE"), ["monitor"; 8]);
     user.expect(CONFIRM, 1, "no policy of shop is in protect mode");
 
     shop.learn("cache:6379");
@@ -92,7 +92,7 @@ fn two_namespaces_are_tried_confirmed_and_demoted_together() {
     let natives = || shop.kubectl.run("get networkpolicies -A -o name").lines().count();
     let both = "namespaces -l tier=app";
 
-    user.run("promote namespace/shop namespace/billing");
+    user.run("promote namespace/shop namespace/billing --scope workload");
     let protect = PROTECT_UNWATCHED.replace("namespace/shop", both);
     user.expect(&protect, 0, &format!("and then run kubectl netenf confirm {both}"));
     assert_eq!(natives(), 12);
@@ -102,7 +102,7 @@ fn two_namespaces_are_tried_confirmed_and_demoted_together() {
     feed.wait(&agent);
     let id = undecided(User { namespace: "shop", ..user }, "shop/deployment/db", "9187/TCP");
     let confirm = format!("confirm {both} --wait 1s");
-    user.expect(&confirm, 1, "namespace/shop: not ready: 1 undecided connection");
+    user.expect(&confirm, 1, "confirmed in namespace shop: 1 undecided connection");
     assert!(!billing.kubectl.run("get wnp -o json").contains("revert-"));
     assert!(shop.kubectl.run("get wnp -o json").contains("revert-"));
     user.run(&format!("ack {id} --reason unwanted -A"));
@@ -124,7 +124,7 @@ fn a_user_who_may_only_read_the_other_end_asks_its_owner() {
             namespace.kubectl.run(&format!("create deployment {name} --image=example.com/shop:1"));
         }
         namespace.learn("db:5432");
-        admin.run(&format!("promote namespace/{}", namespace.name));
+        admin.run(&format!("promote namespace/{} --scope workload", namespace.name));
     }
     let role = |kind: &str, verbs: Value| {
         let rules = json!([{"apiGroups": ["*"], "resources": ["*"], "verbs": verbs}]);
@@ -314,7 +314,7 @@ fn policies_of_an_earlier_provider_are_marked_and_stop_the_promotion() {
     shop.kubectl.apply(&istio_policy("earlier", "protect"));
     shop.kubectl.wait_for_condition("wnp/earlier", "Enforced", "False", "OtherBackend");
     assert_eq!(user.column("get earlier", "STATE"), ["protect(not-enforced)"]);
-    for command in ["promote namespace/shop", PROTECT_UNWATCHED] {
+    for command in ["promote namespace/shop --scope workload", PROTECT_UNWATCHED] {
         user.expect(command, 1, "delete them with kubectl delete wnp/earlier -n shop");
     }
     shop.kubectl.run("delete wnp/earlier");
@@ -340,7 +340,7 @@ fn a_rollback_undoes_an_allow_at_both_ends() {
     ] {
         user.run(&format!("allow --from deployment/{client} --to deployment/db:7001"));
         assert_eq!(count_rules(), 2, "{client} {name}");
-        user.expect(&format!("rollback {name}"), 0, "because the same allow changed it");
+        user.expect(&format!("rollback {name}"), 0, "because the same command changed it");
         user.expect(&format!("rollback {name}"), 1, "is rolled back already");
         assert_eq!(count_rules(), 0, "{client} {name}");
     }
@@ -374,7 +374,7 @@ fn the_printed_deletions_begin_with_the_default_deny() {
     let kubectl = Kubectl::new(plane.admin(), "shop");
     kubectl.wait_for_condition("wnp/deployment-db-ingress", "Ready", "False", "OtherBackend");
     let first = "with kubectl delete wnp/new-workloads-egress wnp/new-workloads-ingress wnp/";
-    user.expect("promote namespace/shop", 1, first);
+    user.expect("promote namespace/shop --scope workload", 1, first);
 }
 
 /// Learns that `web` calls `db`, and monitors both.
@@ -384,7 +384,7 @@ fn monitor<'a>(shop: &Namespace<'_>, client: &'a Client) -> User<'a> {
     }
     shop.learn("db:5432");
     let user = User { client, namespace: shop.name };
-    user.run("promote namespace/shop");
+    user.run("promote namespace/shop --scope workload");
     user
 }
 
@@ -426,8 +426,10 @@ fn the_end_of_a_trial_returns_a_tightened_namespace_to_its_boundary() {
         assert!(row["client"].as_str().unwrap().starts_with("partner/"), "{report}");
         user.run(&format!("allow {}", row["id"].as_str().unwrap()));
     }
-    user.run(&format!("{PROTECT_UNWATCHED} --revert-after 5s"));
+    user.expect(&format!("{PROTECT_UNWATCHED} --revert-after 5s"), 0, "blocking begins at");
     user.expect(inside, 1, "deployment-web-ingress");
+    let admitted = "get networkpolicy namespace-boundary-ingress -o jsonpath={.spec.ingress}";
+    shop.kubectl.wait("the trial blocks", |kubectl| kubectl.run(admitted).is_empty());
     shop.kubectl.wait("only the boundary is left", |_| natives() == "namespace-boundary-ingress");
     user.run(inside);
 }
@@ -551,7 +553,7 @@ fn a_custom_resource_stops_a_release_until_it_is_deployed_or_accepted() {
     std::fs::write(&file, cache("new").to_string()).unwrap();
     user.expect(&prepare, 1, "--accept new-kinds");
     user.run(&format!("{prepare} --accept new-kinds"));
-    user.expect(&prepare, 0, "not checked: shop/cache/new");
+    user.expect(&prepare, 0, "is ready for the release");
 }
 
 #[test]

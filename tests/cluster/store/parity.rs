@@ -6,16 +6,15 @@ use super::user::User;
 use crate::kubectl::Kubectl;
 use crate::{plane, repository};
 
-const READING: [&str; 9] = [
+const READING: [&str; 8] = [
     "get -A -o wide",
     "get deployment/web sts/db -o name",
     "diff",
-    "diff --against-traffic STATE -o markdown",
     "violations --acknowledged -o wide",
-    "export --assume-protect",
+    "export --form native",
     "export --as wnp",
-    "promote --all --protect --all-checks STATE --dry-run --min-window 1h",
-    "promote --all --protect --all-checks STATE --dry-run --min-window 1h --deny-uncovered all",
+    "promote --all --protect --accept monitor --all-checks STATE --dry-run --min-window 1h",
+    "promote --all --protect --accept monitor --all-checks STATE --dry-run --min-window 1h --deny-uncovered all",
 ];
 
 /// No agent runs, so the output after these shows the decisions that wait for it.
@@ -23,9 +22,9 @@ const CHANGING: [&str; 6] = [
     "ack --all --yes --reason known",
     "ack --all --yes --undo",
     "allow EXTERNAL --cidr 203.0.113.0/24",
-    "promote deployment-web-egress --protect --all-checks STATE --accept traffic --deny-uncovered all",
+    "promote deployment-web-egress --protect --all-checks STATE --accept traffic,monitor,unseen --deny-uncovered all",
     "demote deployment-web-egress",
-    "promote deployment/cache; demote deployment/cache",
+    "promote deployment/cache; demote deployment/cache --to proposal",
 ];
 
 /// A connection table without rows and gaps, in the first version of the encoding.

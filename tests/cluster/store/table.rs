@@ -14,7 +14,7 @@ use crate::kubectl::Kubectl;
 use crate::namespace::Environment;
 use crate::{plane, plane_with_istio};
 
-const MONITOR: &str = "promote namespace/shop";
+const MONITOR: &str = "promote namespace/shop --scope workload";
 const PROTECT: &str =
     "promote namespace/shop --protect --quiet-period 0s --accept enforcer,dns,window";
 const CONFIRM: &str = "confirm namespace/shop --wait 0s";

@@ -244,9 +244,7 @@ fn a_refusal_reaches_the_caller_and_both_reasons_stay_text() {
     assert!(!status.contains('\u{1b}'), "{status}");
 
     assert!(!teams.billing().run("status").contains("Requests"));
-    let checked = output(teams.shop(), &check);
-    assert!(checked.contains(&format!("these stay blocked: {CALL}")), "{checked}");
-    assert!(!checked.contains("needs nothing new"), "{checked}");
+    teams.shop().expect(&check, 1, &format!("- {CALL} (refused by billing"));
 }
 
 #[test]

@@ -7,8 +7,7 @@ use netenf_testkit::control_plane::{Client, ControlPlane};
 use crate::kubectl::Kubectl;
 
 /// Protects the egress of `web` after a short time of learning, in a cluster without DNS.
-pub(super) const PROTECT: &str =
-    "promote deployment-web-egress --protect --accept window,new-rules,enforcer,dns";
+pub(super) const PROTECT: &str = "promote deployment-web-egress --protect --accept window,new-rules,enforcer,dns,monitor,source,unseen";
 
 #[derive(Clone, Copy)]
 pub(super) struct User<'a> {

@@ -1,13 +1,10 @@
 //! The verbs that change objects, together with the agent.
 
-use netenf_testkit::tmux::Tmux;
 use serde_json::json;
 
 use super::user::{PROTECT, User};
-use crate::admin;
 use crate::kubectl::Kubectl;
 use crate::namespace::{Environment, NAME, NATIVE, Namespace, POLICY, PROPOSAL};
-use crate::objects::proposal;
 
 #[test]
 fn a_proposal_goes_to_protect_mode_and_back() {
@@ -35,23 +32,25 @@ fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
     git.learn("db:2");
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path().display();
-    user.expect(&format!("promote --output-dir {folder}"), 0, "wrote 1 manifest");
+    user.expect(&format!("promote --all --output-dir {folder}"), 0, "wrote 1 manifest");
     assert_eq!(user.column("get", "STATE"), ["ignored", "learning"]);
 
     git.kubectl.run(&format!("apply -R -f {folder}"));
     git.kubectl.wait("the proposal is replaced", |it| it.get(PROPOSAL).is_none());
     assert_eq!(git.ports(POLICY), [2]);
     // The proposal of db still records the connection to port 1.
-    user.expect(&format!("{PROTECT} --output-dir {folder}"), 1, "would be denied: 1");
-    user.run(&format!("{PROTECT},traffic --output-dir {folder}"));
+    let protect = format!("{PROTECT} --revert-after 0 --output-dir {folder}");
+    user.expect(&protect, 1, "git/deployment/db 1/TCP");
+    user.run("ack --from deployment/web --to deployment/db:1 --reason old");
+    user.run(&protect);
     git.kubectl.run(&format!("apply -R -f {folder}"));
     user.run("ignore --all --undo");
     assert_eq!(user.column("get", "STATE"), ["learning", "protect"]);
 }
 
 fn promote_to_monitor(shop: &Namespace<'_>, user: User<'_>) {
-    user.expect("promote --protect", 1, "let the agent learn longer");
-    user.expect("promote", 2, "promote 2 objects to monitor mode?");
+    user.expect("promote --all --protect", 1, "let the agent learn longer");
+    user.expect("promote --protect", 2, "protect the namespace shop?");
     user.expect("promote -l app=web --dry-run=server", 0, "promoted (monitor) (server dry run)");
     assert_eq!(shop.kubectl.run("get wnp,wnpr -o name"), "");
 
@@ -63,7 +62,7 @@ fn promote_to_monitor(shop: &Namespace<'_>, user: User<'_>) {
 fn acknowledge_and_allow(shop: &Namespace<'_>, user: User<'_>) {
     shop.connect("cache:6379");
     shop.assert_violation("monitor", 6379);
-    user.expect(PROTECT, 1, "recorded connections that would be denied: 1");
+    user.expect(PROTECT, 1, "1 undecided connection");
     let id = user.column("violations", "ID").concat();
 
     user.run(&format!("ack {id} --reason known --as ada --as-group system:masters"));
@@ -83,18 +82,18 @@ fn acknowledge_and_allow(shop: &Namespace<'_>, user: User<'_>) {
 }
 
 fn protect_and_demote(shop: &Namespace<'_>, user: User<'_>) {
-    user.run(PROTECT);
+    user.run(&format!("{PROTECT} --revert-after 0"));
     assert!(shop.kubectl.get(NATIVE).is_some());
     user.expect("get -o tree", 0, &format!("└─ networkpolicy/{NAME} ("));
     user.run("check --from deployment/web --to deployment/db:5432");
     user.expect("check --from deployment/web --to deployment/db:5433", 1, NAME);
-    let manifest = user.run("export --as wnp");
+    let manifest = user.run("export --as wnp --accept dns");
     assert!(!manifest.contains("uid") && !manifest.contains("resourceVersion"), "{manifest}");
     user.client.kubectl_with_input(&manifest, &["apply", "--server-side", "-f", "-"]).unwrap();
 
     user.expect("demote deployment/web", 0, "demoted (monitor)");
     assert_eq!(shop.kubectl.get(NATIVE), None);
-    user.expect("demote deployment/web", 0, "demoted (proposal)");
+    user.expect("demote deployment/web --to proposal", 0, "demoted (proposal)");
     shop.connect("cache:6379");
     shop.learn("db:5433");
     assert_eq!(shop.ports(PROPOSAL), [5432, 5433], "it learns, except what was acknowledged");
@@ -108,13 +107,9 @@ fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
     let user = User { client: plane.admin(), namespace: shop.name };
     let kubectl = Kubectl::new(plane.admin(), shop.name);
     shop.learn("db:5432");
-    user.expect(
-        &format!("{PROTECT} --revert-after 1h"),
-        0,
-        "unless you run kubectl netenf confirm",
-    );
+    user.expect(PROTECT, 0, "and then run kubectl netenf confirm deployment-web-egress -n shop");
     user.expect("confirm --all --dry-run", 0, "confirmed (protect) (dry run)");
-    user.expect("confirm deployment/web", 0, "confirmed (protect)");
+    user.expect("confirm deployment/web --wait 0s", 0, "confirmed (protect)");
     user.expect("confirm deployment/web --direction egress", 0, "without a time limit");
     assert_eq!(kubectl.get(POLICY).unwrap()["metadata"]["annotations"], json!(null));
 
@@ -125,7 +120,7 @@ fn the_agent_ends_protect_mode_unless_it_is_confirmed() {
     let agent = feed.start(&account, "two");
     kubectl.wait("nothing is blocked", |it| it.get(NATIVE).is_none());
     kubectl.wait("an Event reports it", |it| it.events().contains("Warning Reverted"));
-    user.expect("confirm deployment/web", 1, "its time limit may have passed");
+    user.expect("confirm deployment/web", 1, "its trial may have ended");
 
     user.run(PROTECT);
     agent.stop();
@@ -218,19 +213,4 @@ fn a_rule_that_the_network_still_loads_ends_no_trial() {
     assert!(!listed().contains(":6379") && kubectl.get(NATIVE).is_some(), "{}", listed());
     deny_after(200);
     kubectl.wait("a later drop ends the trial", |kubectl| kubectl.get(NATIVE).is_none());
-}
-
-#[test]
-fn a_person_is_asked_before_monitor_mode_is_skipped() {
-    let Some(tmux) = Tmux::with_plugin(admin(), 200, 50) else { return };
-    let kubectl = Kubectl::in_new_namespace(admin(), "unmonitored");
-    kubectl.apply(&proposal(NAME));
-    let line = format!("netenf {PROTECT} -n unmonitored --timeout 0s");
-    tmux.run(&line);
-    assert!(tmux.await_text("[y/N]").contains("monitor mode is skipped for 1 proposal"));
-    tmux.enter("n");
-    tmux.await_exit(1);
-    assert_eq!(kubectl.get(POLICY), None);
-    tmux.run(&format!("{line} --skip-monitor"));
-    assert!(!tmux.await_text("promoted (protect)").contains("is skipped"));
 }

@@ -33,8 +33,11 @@ spec:
 /// A learned policy allows the cache, and one without that rule fails the preflight.
 pub(super) fn protect_egress(user: &User) {
     run(&mut user.plugin("promote deployment-web-egress")).unwrap();
-    let protect =
-        |name| user.plugin(&format!("promote {name} --protect --accept=window,new-rules"));
+    let protect = |name| {
+        user.plugin(&format!(
+            "promote {name} --protect --accept=window,new-rules,restart,monitor --revert-after=0"
+        ))
+    };
     wait("the preflight passes", || run(&mut protect("deployment-web-egress")).is_ok());
     user.connect("web", "db:8080", "20s").unwrap();
 

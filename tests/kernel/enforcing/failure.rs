@@ -10,15 +10,16 @@ use rustix::process::Signal;
 use serde_json::json;
 
 use super::cluster::{Cluster, ISOLATE_DB, WEB_TO_DB, assert_cut, open, transfer};
+use crate::agent::Recorder;
 use crate::node::{Node, SERVICE};
 use crate::wait;
 
 const DAEMON_SETS: &str = "/apis/apps/v1/namespaces/shop/daemonsets";
 
-fn add_daemon_set(cluster: &Cluster, name: &str, flag: &str) {
+pub(super) fn add_daemon_set(cluster: &Cluster, name: &str, flag: &str) {
     let labels = json!({"app": name});
     let pod = json!({
-        "hostNetwork": true, "nodeSelector": {"no": "node"},
+        "hostNetwork": true,
         "containers": [{"name": name, "image": name, "args": ["node", flag]}],
     });
     let template = json!({"metadata": {"labels": labels}, "spec": pod});
@@ -74,7 +75,10 @@ fn known_traffic_goes_on_without_an_agent(#[case] signal: Signal, #[case] fails_
 fn an_uninstall_leaves_no_rule() {
     let Some(cluster) = Cluster::create() else { return };
     add_daemon_set(&cluster, "observer", "--dns-names");
-    for name in ["deleted", "observer"] {
+    add_daemon_set(&cluster, "elsewhere", "--enforce");
+    let selector = json!({"spec": {"template": {"spec": {"nodeSelector": {"pool": "other"}}}}});
+    cluster.request("PATCH", &format!("{DAEMON_SETS}/elsewhere"), &selector);
+    for name in ["deleted", "observer", "elsewhere"] {
         let agent = cluster.start_agent(&format!("--daemon-set=shop/{name}"));
         assert!(cluster.has_rules());
         agent.process.stop(Signal::TERM);
@@ -92,6 +96,24 @@ fn an_uninstall_leaves_no_rule() {
 }
 
 #[test]
+fn only_an_observer_of_the_daemon_set_removes_the_rules_of_a_crashed_agent() {
+    let Some(cluster) = Cluster::create() else { return };
+    let observe = |flags| Recorder::start(&cluster.node.host, flags).stop();
+    cluster.set_policy("db", ISOLATE_DB);
+    let agent = cluster.start_agent("");
+    observe("--daemon-set=shop/agent");
+    assert_eq!(agent.metric("repairs_total"), 0);
+    assert!(cluster.has_rules());
+
+    agent.process.stop(Signal::KILL);
+    observe("");
+    assert!(cluster.has_rules());
+
+    observe("--daemon-set=shop/agent");
+    assert!(!cluster.has_rules());
+}
+
+#[test]
 fn rules_that_somebody_removed_come_back() {
     let Some(cluster) = Cluster::create() else { return };
     let Node { host, web, .. } = &cluster.node;
@@ -100,7 +122,7 @@ fn rules_that_somebody_removed_come_back() {
     let commands = [
         "delete table inet netenf",
         "flush chain inet netenf postrouting",
-        "flush set inet netenf selected4",
+        "flush set inet netenf ingress4",
     ];
     for command in commands {
         agent.await_update(|| drop(host.shell(&format!("nft {command}"))));
@@ -186,9 +208,9 @@ fn a_promiscuous_bridge_fails_open_until_it_is_normal(#[values(true, false)] is_
     let Some(cluster) = Cluster::create() else { return };
     let Node { host, web, dns, outside, .. } = &cluster.node;
     cluster.set_policy("db", WEB_TO_DB);
-    let early = (!is_first).then(|| cluster.start_agent(""));
+    let early = (!is_first).then(|| cluster.start_agent("--fail-open"));
     host.shell("ip link set cni0 promisc on");
-    let agent = early.unwrap_or_else(|| cluster.spawn_agent("+net_admin", ""));
+    let agent = early.unwrap_or_else(|| cluster.spawn_agent("+net_admin", "--fail-open"));
     agent.process.expect("cni0 is promiscuous");
     let rules = || host.shell("nft list chain inet netenf postrouting");
     wait("the bridge is not checked", || rules().contains("/24 accept"));

@@ -38,7 +38,7 @@ fn the_native_queue_statement_is_preferred() {
     let cluster = Cluster::create().unwrap();
     let _agent = cluster.start_agent("");
     let rules = cluster.node.host.shell("nft list chain inet netenf to-workers");
-    assert!(rules.contains("queue flags bypass,fanout to 28000"), "{rules}");
+    assert!(rules.contains("queue flags fanout to 28000"), "{rules}");
 }
 
 #[test]

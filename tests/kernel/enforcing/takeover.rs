@@ -102,7 +102,7 @@ fn a_denied_connection_that_passed_after_a_crash_teaches_nothing() {
     let Some(cluster) = Cluster::create() else { return };
     let Node { host, web, db, dns, .. } = &cluster.node;
     cluster.set_policy("db", WEB_TO_DB);
-    cluster.start_agent("").process.stop(Signal::KILL);
+    cluster.start_agent("--fail-open").process.stop(Signal::KILL);
     let listener = db.listen(8080);
     let _connections = [host, web, dns].map(|client| open(client, "10.244.0.3:8080", &listener));
     assert_eq!(

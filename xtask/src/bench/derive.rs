@@ -20,7 +20,10 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     let plain = fs::read_to_string(&path)
         .with_context(|| format!("cannot read the shared test data at {}", path.display()))?;
     let commands = [
-        setup.plugin("derive --enforcer calico -f kubeflow.yaml"),
+        setup.plugin(concat!(
+            "derive --enforcer calico -f kubeflow.yaml --scope workload --form native ",
+            "--accept unrendered,isolated,uncovered,open"
+        )),
         setup.command(&peer_program("nettop")?, "-q -netpols -format yaml -dirpath kubeflow.yaml"),
     ];
     let (mut rows, mut target_rows) = (Vec::new(), Vec::new());

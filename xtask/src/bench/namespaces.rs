@@ -14,7 +14,7 @@ const WORKLOADS: usize = 5;
 
 const COMMANDS: [(&str, &str); 5] = [
     ("learn", "--input-file FLOWS"),
-    ("promote --protect --recheck", "--all -A --min-window 0s"),
+    ("promote --protect", "--all -A --min-window 0s"),
     ("prune --dry-run", "--all -A --unused-for 3h"),
     ("export --portable", "-A"),
     ("audit", "--unused-for 3h"),
@@ -30,7 +30,10 @@ pub(super) fn run(setup: &Setup) -> anyhow::Result<String> {
     };
     for size in sizes {
         prepare(setup, size)?;
-        for words in ["learn --input-file FLOWS", "promote --all -A --protect --min-window 0s"] {
+        for words in [
+            "learn --input-file FLOWS",
+            "promote --all -A --protect --accept monitor,unseen --min-window 0s",
+        ] {
             netenf_testkit::command::run(&mut command(size, words))?;
         }
     }

@@ -69,7 +69,7 @@ fn prepare(setup: &Setup) -> anyhow::Result<Vec<Case>> {
         time_target: MAX_RATIO,
         memory_target: None,
     });
-    output(&mut setup.plugin(&format!("promote {NAMESPACE}")))?;
+    output(&mut setup.plugin(&format!("promote {NAMESPACE} --scope workload")))?;
     let of_namespace = Case {
         name: "preflight of a namespace".to_owned(),
         command: setup.plugin(&format!(

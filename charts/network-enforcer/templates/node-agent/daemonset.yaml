@@ -98,7 +98,7 @@ spec:
         {{- end }}
         {{- if $values.enforce }}
         - --enforce
-        - --fail-open={{ ne (toString $values.failOpen) "false" }}
+        - --fail-open={{ eq (toString $values.failOpen) "true" }}
         - --daemon-set={{ .Release.Namespace }}/{{ include "netenf.name" $agent }}
         - {{ print "--metrics-bind-address=" ($values.metricsAddress | default "0") | quote }}
         {{- end }}
@@ -115,6 +115,9 @@ spec:
         {{- end }}
         {{- if $values.reportDrops }}
         - {name: NETENF_REPORT_DROPS, value: "true"}
+        {{- end }}
+        {{- if not (or $values.enforce $settings.sockets) }}
+        - {name: NETENF_DAEMON_SET, value: {{ print .Release.Namespace "/" (include "netenf.name" $agent) | quote }}}
         {{- end }}
         {{- if $savesNames }}
         - {name: NETENF_NAMES_FILE, value: /var/lib/network-enforcer/names}

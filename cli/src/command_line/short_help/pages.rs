@@ -41,8 +41,8 @@ pub(super) const PAGES: &[Page] = &[
         verb: "derive",
         flags: "namespace filename scope explain save",
         examples: &[
-            ("Print policies for the workloads that run in a namespace", "-n shop"),
-            ("Store them as proposals, to review and monitor", "-n shop --save"),
+            ("Print a boundary for the workloads that run in a namespace", "-n shop"),
+            ("Store their connections as proposals, to review and monitor", "-n shop --save"),
         ],
     },
     Page {
@@ -50,7 +50,7 @@ pub(super) const PAGES: &[Page] = &[
         flags: "filename kustomize scope dry-run",
         examples: &[
             ("Show what would be applied, and in which order", "-f manifests --dry-run"),
-            ("Install an application behind default-deny", "-f manifests"),
+            ("Install an application behind its boundary", "-f manifests"),
         ],
     },
     Page {
@@ -63,7 +63,7 @@ pub(super) const PAGES: &[Page] = &[
     },
     Page {
         verb: "diff",
-        flags: "namespace against-traffic draft",
+        flags: "namespace base draft",
         examples: &[
             ("Show the connections that promoting a namespace would allow", "namespace/shop"),
             (
@@ -110,14 +110,11 @@ pub(super) const PAGES: &[Page] = &[
     },
     Page {
         verb: "promote",
-        flags: "namespace protect accept revert-after dry-run",
+        flags: "namespace protect direction scope dry-run",
         examples: &[
-            ("Monitor a namespace; this blocks nothing", "namespace/shop"),
+            ("Monitor the boundary of a namespace; this blocks nothing", "namespace/shop"),
             ("A day later: block what has no rule, for a trial", "namespace/shop --protect"),
-            (
-                "The same without waiting a day",
-                "namespace/shop --protect --accept window,new-rules",
-            ),
+            ("Monitor a boundary for its egress too", "namespace/shop --direction egress"),
         ],
     },
     Page {
@@ -129,8 +126,8 @@ pub(super) const PAGES: &[Page] = &[
         verb: "demote",
         flags: "namespace all to suspend dry-run",
         examples: &[
-            ("Stop blocking in a namespace, and go on monitoring", "--all -n shop --to monitor"),
-            ("The same for one workload", "deployment/web -n shop --to monitor"),
+            ("Stop blocking in a namespace, and go on monitoring", "namespace/shop"),
+            ("The same for one workload", "deployment/web -n shop"),
         ],
     },
     Page {
@@ -162,10 +159,7 @@ pub(super) const PAGES: &[Page] = &[
         flags: "namespace output-dir form portable",
         examples: &[
             ("Print the NetworkPolicies of a protected namespace", "namespace/shop"),
-            (
-                "Write them to a folder, for Git",
-                "namespace/shop --form compact --output-dir deploy",
-            ),
+            ("Write them to a folder, for Git", "namespace/shop --output-dir deploy"),
         ],
     },
     Page {
@@ -221,10 +215,7 @@ pub(super) const PAGES: &[Page] = &[
     Page {
         verb: "uninstall",
         flags: "yes dry-run",
-        examples: &[(
-            "Remove the agent; policies keep blocking, except after install --enforce",
-            "",
-        )],
+        examples: &[("Remove the agent; policies in protect mode keep blocking", "")],
     },
     Page {
         verb: "completion",

@@ -60,6 +60,7 @@ impl Args {
     ) -> Result<Exit, CommandError> {
         let named = self.named_request()?;
         let place = Editable::new(path, &self.into.repository)?;
+        let _lock = place.lock();
         let global = self.with_source_of_objects(global)?;
         let mut input = PolicyInput { state: self.objects.state(), ..PolicyInput::default() };
         (input.state.enforcer, input.state.rendered.repository) =
@@ -192,8 +193,17 @@ impl Args {
 }
 
 impl Job {
-    /// Writes new files first, so that no kustomization ever lists a missing one.
+    /// Writes new files first, so that no kustomization ever lists a missing one. Writes none if
+    /// another program has changed one since it was read.
     fn write(&self, patch: &Patch) -> Result<(), CommandError> {
+        for (file, change) in &patch.files {
+            if self.place.read(file).ok() != change.old {
+                let cause =
+                    format!("nothing was written: {} was changed meanwhile", file.display());
+                return Err(CommandError::failed(cause).with_hint("run the command again"));
+            }
+        }
+
         let mut files: Vec<_> = patch.files.iter().collect();
         files.sort_by_key(|(_, change)| change.old.is_some());
         for (file, change) in files {

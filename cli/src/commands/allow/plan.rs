@@ -68,7 +68,7 @@ impl Job {
     ) -> Result<Vec<Wanted>, CommandError> {
         let loaded = self.inventory.policies();
         let context = loaded.query_context(&self.global);
-        let with_doubts = loaded.index.uncertain_releases().next().map(|_| loaded.reachability());
+        let with_doubts = loaded.reachability_with_doubts();
         let evaluate = |request: Request| {
             let (title, mut opening) = request.evaluate(&context, &self.before)?;
             let refusal =
@@ -91,7 +91,9 @@ impl Job {
                 return Err(CommandError::failed(format!(
                     "the verdict for {title} is unknown: {doubt}"
                 ))
-                .with_hint("run check on the cluster, which has the policies of the release"));
+                .with_hint(
+                    "try the connection; on the cluster, check also reads the policies of releases",
+                ));
             }
             Ok(Wanted { request, title, opening, doubt })
         };

@@ -129,7 +129,9 @@ impl Executor<'_> {
                 Err(error) => error,
             };
             if self.options.is_dry_run && error.code() == Some(404) {
-                report(&escaped(&format!("warning: not checked: {error}")));
+                let name = describe(&object.value);
+                let cause = "its namespace or CRD would be created first";
+                print(&escaped(&format!("{name} not checked, since {cause} (server dry run)\n")))?;
                 return Ok(None);
             }
             if !error.to_string().contains("failed calling webhook")

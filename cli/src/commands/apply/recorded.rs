@@ -1,27 +1,29 @@
-//! Reports what the agent has seen of running workloads, and their derived policies would block.
+//! Finds what the agent has seen of running workloads, and what their derived policies would block.
 
 use netenf_api::{Backend, GROUP, Mode, VERSION, WorkloadNetworkPolicy};
 use netenf_derive::{Derivation, backend};
 use netenf_store::Resource;
+use netenf_workflow::PromoteRequest;
 use netenf_workspace::Session;
 use serde_json::{Value, json};
 
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
-use crate::wiring::StateArgs;
+use crate::wiring::derivation::gaps::{Check, Gap};
+use crate::wiring::{StateArgs, refusal};
 
-/// Runs the preflight, if the cluster has recorded traffic. `written` are the policies that are applied.
-pub(super) fn report_preflight(
+/// The undecided connections of the preflight. `written` are the policies that are applied.
+pub(super) fn find_blocked(
     global: &GlobalArgs,
     derivation: &Derivation<'_>,
     written: &[Value],
-) -> Result<(), CommandError> {
+) -> Result<Option<Gap>, CommandError> {
     if !derivation.workloads.values().any(|workload| workload.is_managed && workload.is_running) {
-        return Ok(());
+        return Ok(None);
     }
     let session = Session::open_if_installed(&global.workspace(), &mut Vec::new())?;
     let Some(session) = session.filter(|session| !session.listing().objects.is_empty()) else {
-        return Ok(());
+        return Ok(None);
     };
     let documents = if derivation.applications.is_empty() {
         backend::for_agent(&derivation.agent_policies(), Mode::Protect)
@@ -29,14 +31,19 @@ pub(super) fn report_preflight(
         written.to_vec()
     };
     let objects: Vec<Resource> = documents.into_iter().filter_map(to_policy).collect();
-    let mut traffic = session.expected_traffic(&StateArgs::default());
-    if let Ok(traffic) = &mut traffic {
-        // The manifests replace what these workloads declare now, and have checks of their own.
-        traffic.declared.clear();
-        traffic.unchecked.clear();
-    }
-    session.report_preflight(&Vec::from_iter(&objects), traffic.as_ref());
-    Ok(())
+    let mut traffic = session.expected_traffic(&StateArgs::default())?;
+    // The manifests replace what these workloads declare now, and have checks of their own.
+    traffic.declared.clear();
+    traffic.unchecked.clear();
+
+    let (policies, request) = (Vec::from_iter(&objects), PromoteRequest::default());
+    let outcomes =
+        netenf_workflow::check_before_force(&session, &[], &policies, &request, &traffic);
+    let calls = refusal::merge(outcomes.values()).undecided.into_iter();
+    let calls =
+        calls.map(|call| format!("{} -> {} {}", call.client(), call.server(), call.ports()));
+    let answer = "declare each that is needed in an intent";
+    Ok(Gap::listing(Check::Blocked, "the derived policies deny recorded calls", calls, answer))
 }
 
 /// `None` for a policy of a network plugin.

@@ -19,6 +19,7 @@ pub(super) fn audit(global: &GlobalArgs, args: &Args) -> Result<(Overview, bool)
     let read = |input: &PolicyInput| {
         let mut inventory = Inventory::read(input, &args.flows, global, Declaring::Once)?;
         inventory.unused_for = Some(args.unused_for);
+        inventory.lists_undeclared = args.all;
         Ok::<_, CommandError>(inventory)
     };
     let environments =
@@ -145,6 +146,7 @@ fn compare(
     overview.compare_with(old, changes, |message| {
         format!("{} {}", without_place(message, &places), content_hash(message, &used))
     });
+    inventory.add_files(overview);
 }
 
 /// A hash of the file or folder that a message begins with. What a change has touched must be readable.

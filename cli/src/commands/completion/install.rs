@@ -52,7 +52,7 @@ pub(super) fn run(args: &Args) -> Result<Exit, CommandError> {
     };
     print(&escaped(&format!("{} {outcome}\n", path.display())))?;
     for name in [NAME, &plugin].into_iter().filter(|name| folder_on_path(name).is_none()) {
-        report(&format!("warning: kubectl cannot find {name}; add its folder to PATH"));
+        report(&format!("hint: add the folder of {name} to PATH, so that kubectl finds it"));
     }
     Ok(Exit::Done)
 }

@@ -68,7 +68,7 @@ struct ExplainedEdge<'a> {
 /// A declared connection.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct EdgeJson<'a> {
+struct EdgeJson<'a> {
     source: String,
     destination: String,
     port: Option<u16>,
@@ -96,7 +96,7 @@ pub(super) fn json(
     })
 }
 
-pub(super) fn edge_json(edge: &Edge) -> EdgeJson<'_> {
+fn edge_json(edge: &Edge) -> EdgeJson<'_> {
     EdgeJson {
         source: edge.source.to_string(),
         destination: edge.destination.to_string(),
@@ -109,7 +109,7 @@ pub(super) fn edge_json(edge: &Edge) -> EdgeJson<'_> {
 }
 
 /// One place, indented under its connection.
-pub(super) fn evidence(evidence: &Evidence) -> String {
+fn evidence(evidence: &Evidence) -> String {
     let matched =
         if evidence.matched.is_empty() { String::new() } else { format!(" {}", evidence.matched) };
     let shared =

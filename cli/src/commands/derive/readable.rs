@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_api::metadata::DERIVED_LABEL;
-use netenf_derive::backend::{delivery, proposal};
+use netenf_api::metadata::{APPLICATION_LABEL, DERIVED_LABEL};
+use netenf_derive::backend::delivery;
+use netenf_derive::backend::proposal::{self, Rules};
 use netenf_derive::{Derivation, Policy};
 use netenf_form::{Chart, Source, Surroundings, Workload};
 use netenf_policy::PolicyObject;
@@ -26,10 +27,17 @@ pub(super) fn sources(policies: &[Policy<'_>], objects: Vec<Value>) -> Vec<Sourc
     for object in objects {
         let text = |field: &str| object["metadata"][field].as_str().unwrap_or_default().to_owned();
         let namespace = text("namespace");
-        // With --scope application, the objects of workloads have this suffix.
+        // The exceptions of a boundary have this suffix.
         let name = text("name").trim_end_matches("-boundary").to_owned();
         let Some(policy) = by_name.get(&(&*namespace, name)) else {
-            sources.push(Source::new(object, None));
+            let is_boundary = !object["metadata"]["labels"][APPLICATION_LABEL].is_null();
+            let mut source = Source::new(object, None);
+            let members =
+                policies.iter().filter(|policy| *policy.workload.id.namespace == namespace);
+            for policy in members.filter(|_| is_boundary) {
+                add_evidence(&mut source, policy, Rules::OfBoundary);
+            }
+            sources.push(source);
             continue;
         };
 
@@ -40,12 +48,16 @@ pub(super) fn sources(policies: &[Policy<'_>], objects: Vec<Value>) -> Vec<Sourc
             labels: labels.clone(),
         };
         let mut source = Source::new(object, Some(workload));
-        for (target, entry) in proposal::evidence(policy) {
-            source.add_evidence(policy.direction, target, &entry);
-        }
+        add_evidence(&mut source, policy, Rules::All);
         sources.push(source);
     }
     sources
+}
+
+fn add_evidence(source: &mut Source, policy: &Policy<'_>, rules: Rules) {
+    for (target, entry) in proposal::evidence(policy, rules) {
+        source.add_evidence(policy.direction, target, &entry);
+    }
 }
 
 pub(super) fn print_compact(inputs: &Inputs, sources: &[Source]) -> Result<(), CommandError> {

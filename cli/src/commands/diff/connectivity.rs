@@ -20,10 +20,10 @@ use crate::output::{self, PortsJson, escaped, print, report};
 use crate::wiring::StateArgs;
 use crate::wiring::policies::{LoadedPolicies, PolicyInput};
 
-/// The flags for `--connectivity` and `--against-traffic`.
+/// The flags for `--connectivity` and `--draft`.
 #[derive(Debug, Clone, Default, clap::Args)]
 #[group(skip)]
-#[command(group = clap::ArgGroup::new("with_objects").multiple(true).args(["against_traffic", "connectivity", "draft", "delete"]))]
+#[command(group = clap::ArgGroup::new("with_objects").multiple(true).args(["connectivity", "draft", "delete"]))]
 #[command(group = StateArgs::requiring("with_objects"))]
 #[command(group = clap::ArgGroup::new("recorded").arg("files").requires("Draft"))]
 pub(super) struct EvaluationArgs {
@@ -100,6 +100,11 @@ impl Args {
         }
         let is_unsure = reach_before.unknown_links(&before.index, &old, is_selected)
             != reach_after.unknown_links(&after.index, &new, is_selected);
+        if changes.is_empty() && !is_unsure {
+            let is_judged = |name: &str| namespace.is_none_or(|selected| selected == name);
+            before.require_evaluated(is_judged)?;
+            after.require_evaluated(is_judged)?;
+        }
         if is_unsure {
             report(
                 "connections with an unknown verdict differ, and count as denied here; explain lists them",
@@ -155,7 +160,7 @@ pub(crate) fn text(changes: &[ReachabilityChange]) -> String {
     let line = |(change, endpoints): (&ReachabilityChange, &String)| {
         let kind = kind_of(change);
         let row = format!("{} {endpoints:<width$}  {}", kind.symbol(), ports(change));
-        kind.colored(&escaped(&row)) + "\n"
+        kind.colored(&output::escaped_line(&row)) + "\n"
     };
     changes.iter().zip(&endpoints).map(line).collect()
 }

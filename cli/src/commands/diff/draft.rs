@@ -14,7 +14,7 @@ use super::{Args, Format};
 use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::report_diagnostics;
-use crate::output::{escaped, print, report, report_advice};
+use crate::output::{escaped_line, print, report, report_advice};
 use crate::wiring::policies::overview::{Declaring, Inventory};
 use crate::wiring::policies::{PolicyInput, report_note};
 
@@ -70,7 +70,7 @@ impl Args {
             warnings.push(NO_OBJECTS.to_owned());
         }
         for text in &warnings {
-            report(&escaped(&format!("warning: {text}")));
+            report(&escaped_line(&format!("warning: {text}")));
         }
         let has_new_problem = drafted.has_fault
             || after.ignored().len() > ignored_before
@@ -105,6 +105,14 @@ impl Args {
                 "no workload is known in the namespace of the draft",
             )
             .with_hint("add -n, or give the workloads with --cluster-state"));
+        }
+        if !fails {
+            let changed = drafted.objects.iter().map(|object| object.namespace.as_deref());
+            let of_workloads = drafted.workloads.iter().map(|workload| Some(&*workload.namespace));
+            let namespaces: BTreeSet<_> = changed.chain(of_workloads).collect();
+            after.require_evaluated(|name| {
+                namespaces.contains(&None) || namespaces.contains(&Some(name))
+            })?;
         }
         Ok(inventory.fail_if_unread(if fails { Exit::Negative } else { Exit::Done }))
     }

@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use netenf_api::{Direction, Provenance};
+use netenf_overview::markdown_text;
 use netenf_store::Resource;
 use serde::Serialize;
 
 use super::line::{Change, Line, Rule, RuleJson};
 use super::pair::Pair;
 use crate::error::CommandError;
-use crate::output::{self, Items, escaped, markdown_cell};
+use crate::output::{self, Items, escaped, escaped_line};
 
 /// The least width of the column with the kind of a line.
 const KIND_WIDTH: usize = 9;
@@ -47,13 +48,12 @@ pub(super) fn text(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
                 line.port,
                 line.evidence.text()
             );
-            text.push_str(&line.change.colored(&escaped(row.trim_end())));
+            text.push_str(&line.change.colored(&escaped_line(row.trim_end())));
             text.push('\n');
             text.extend(
-                line.evidence
-                    .connection_step
-                    .iter()
-                    .map(|step| format!("    {}\n", escaped(&step.text(crate::output::place())))),
+                line.evidence.connection_step.iter().map(|step| {
+                    format!("    {}\n", escaped_line(&step.text(crate::output::place())))
+                }),
             );
         }
     }
@@ -75,7 +75,7 @@ pub(super) fn markdown(compared: &[(&Pair<'_>, Vec<Line>)]) -> String {
 pub(super) fn markdown_table(titles: &str, rows: impl Iterator<Item = Vec<String>>) -> String {
     let mut text = format!("{titles}\n{}|\n", "|---".repeat(titles.matches(" |").count()));
     for row in rows {
-        text.extend(row.iter().map(|cell| format!("| {} ", markdown_cell(cell))));
+        text.extend(row.iter().map(|cell| format!("| {} ", markdown_text(cell))));
         text.push_str("|\n");
     }
     text

@@ -53,13 +53,13 @@ impl Args {
         print(&scopes.iter().map(|line| output::escaped_line(line) + "\n").collect::<String>())?;
         let text = rules.text();
         print(&text)?;
-        Undecided {
+        let undecided = Undecided {
             connections: &connections,
             namespace: Some(namespace),
             state,
             is_release: false,
-        }
-        .print()?;
+        };
+        print(&undecided.text())?;
         let is_different = !text.is_empty() || !connections.is_empty();
         if !is_different && search.missing.is_empty() {
             report("no differences");

@@ -28,19 +28,23 @@ pub(super) fn update(path: &Path, template: &Template) -> Result<(), CommandErro
         }
     };
 
+    if is_turned_off(chart) {
+        let message = "nothing was written: values.yaml sets networkPolicy.enabled to false";
+        return Err(CommandError::negative(message)
+            .with_hint("set it to true, or the template has no effect"));
+    }
+
     let folder = PlainFolder::new(&templates)?;
     match folder.read(TEMPLATE)?.map(|text| Syntax::Template.author(&text)) {
         Some(Author::User) => return Err(not_generated(&templates, TEMPLATE)),
         Some(Author::Both) => return Err(edited(&templates, TEMPLATE)),
         Some(Author::Export) | None => {}
     }
+    folder.remove_leftovers()?;
     folder.write(TEMPLATE, &Syntax::Template.with_header(&template.text))?;
 
     let objects = pluralize(template.count, "object");
     report(&escaped(&format!("{objects} written to {}", templates.join(TEMPLATE).display())));
-    if is_turned_off(chart) {
-        report("warning: values.yaml sets networkPolicy.enabled to false, which turns them off");
-    }
     Ok(())
 }
 

@@ -129,6 +129,15 @@ pub(super) fn update(
     let resources: BTreeSet<&str> = current.iter().chain(&kept).copied().collect();
 
     let is_compact = removal.form == Form::Compact;
+    let mut compact_files = removal.namespaces.iter().map(|namespace| compact_name(namespace));
+    if let Some(name) = compact_files.find(|name| !is_compact && kept.contains(&name.as_str())) {
+        let path = path.display();
+        let message = format!("nothing was exported: {path}/{name} would still allow what it did");
+        return Err(CommandError::negative(message)
+            .with_hint("remove that file and its objects, or leave out --form"));
+    }
+
+    folder.remove_leftovers()?;
     for File { name, text } in files {
         let text =
             if is_compact { Syntax::Yaml.with_header(text) } else { format!("{HEADER}{text}") };
@@ -157,13 +166,6 @@ pub(super) fn update(
             report(&escaped(&format!("{files} of an earlier export removed from {path}")));
         }
         return Ok(());
-    }
-    for name in removal.namespaces.iter().map(|namespace| compact_name(namespace)) {
-        if kept.contains(&name.as_str()) {
-            report(&escaped(&format!(
-                "warning: {path}/{name} still allows what it did; remove it and its objects, or export with --form compact"
-            )));
-        }
     }
 
     stale

@@ -11,15 +11,15 @@ use netenf_proposals::lifecycle::{Mapping, bind_to_cluster, make_relative};
 use netenf_proposals::text::shell_word;
 use netenf_store::{Resource, ResourceKey};
 
-use crate::error::{CommandError, Exit};
+use crate::error::CommandError;
 use crate::output::{self, escaped, report};
 
 /// The flags for another environment.
 #[derive(Debug, clap::Args)]
-#[group(conflicts_with_all = ["into", "dns_proxy"])]
+#[group(conflicts_with_all = ["dns_proxy"])]
 pub(super) struct PortableArgs {
-    /// Write policies that can move to another namespace, with the DNS and API server of --cluster-state; exit
-    /// with 1 if a selector matches nothing there, or the namespace has no workload there
+    /// Write policies that can move to another namespace, with the DNS and API server of --cluster-state; fails
+    /// if a selector matches nothing there, or the namespace has no workload there
     #[arg(long)]
     portable: bool,
     /// Rename a namespace, and put manifests without one into the new one; implies --portable (repeatable)
@@ -37,13 +37,19 @@ pub(super) struct Target<'a> {
     /// Whether `index` is from files or a cluster, against which the selectors are to be checked.
     has_objects: bool,
     pub(super) mapping: Mapping,
-    /// Each warning, with its policies.
-    warnings: BTreeMap<String, Vec<String>>,
+    /// Each finding, with its policies.
+    findings: BTreeMap<String, Vec<String>>,
     keys: BTreeSet<ResourceKey>,
-    has_misfit: bool,
+    /// Those among them that stop the export.
+    misfits: BTreeSet<String>,
 }
 
 impl PortableArgs {
+    /// Whether the policies are for another place than they were learned in.
+    pub(super) const fn is_given(&self) -> bool {
+        self.portable || !self.map_namespace.is_empty() || !self.map_label.is_empty()
+    }
+
     /// The new name of the `selected` namespace, or else of the only one that is renamed.
     pub(super) fn new_namespace(&self, selected: Option<&str>) -> Option<&str> {
         let pair = match (selected, &self.map_namespace[..]) {
@@ -59,15 +65,14 @@ impl<'a> Target<'a> {
     pub(super) fn new(args: &PortableArgs, index: &'a Index, has_objects: bool) -> Self {
         let [namespaces, labels] = [&args.map_namespace, &args.map_label]
             .map(|pairs| pairs.iter().cloned().collect::<BTreeMap<_, _>>());
-        let is_portable = args.portable || !namespaces.is_empty() || !labels.is_empty();
         Self {
             index,
-            is_portable,
+            is_portable: args.is_given(),
             has_objects,
             mapping: Mapping { namespaces, labels, used: BTreeSet::new() },
-            warnings: BTreeMap::new(),
+            findings: BTreeMap::new(),
             keys: BTreeSet::new(),
-            has_misfit: false,
+            misfits: BTreeSet::new(),
         }
     }
 
@@ -75,7 +80,7 @@ impl<'a> Target<'a> {
         &mut self,
         policy: WorkloadNetworkPolicy,
     ) -> Result<Resource, CommandError> {
-        let (mut object, mut warnings) = (Resource::from(policy), Vec::new());
+        let (mut object, mut findings) = (Resource::from(policy), Vec::new());
         if self.is_portable {
             object = self
                 .mapping
@@ -88,13 +93,13 @@ impl<'a> Target<'a> {
                 ))
                 .with_hint("select one namespace with -n"));
             }
-            warnings
+            findings
                 .extend(bind_to_cluster(&mut object, self.index).into_iter().map(str::to_owned));
-            warnings.extend(private_addresses(self.index, &object).iter().map(|block| {
+            findings.extend(private_addresses(self.index, &object).iter().map(|block| {
                 format!("the private address {block} stays; check that it is right for the target")
             }));
             if object.backend() == Backend::Istio && self.mapping.namespaces.is_empty() {
-                warnings.push(
+                findings.push(
                     "principals name their namespace, so moving them needs --map-namespace"
                         .to_owned(),
                 );
@@ -112,10 +117,13 @@ impl<'a> Target<'a> {
             && self.index.workload_labels(&namespace.as_str().into()).next().is_none()
             && !misfits.contains(&Misfit::Namespace(namespace.clone()));
         if is_unchecked && self.has_objects {
-            self.has_misfit = true;
-            warnings.push(format!("no selector was checked, because the objects have no workload in {namespace}; add its manifests with -f, or name the target's namespace with --map-namespace"));
+            let text = format!(
+                "no selector was checked, because the objects have no workload in {namespace}; add its manifests with -f, or name the target's namespace with --map-namespace"
+            );
+            self.misfits.insert(text.clone());
+            findings.push(text);
         } else if is_unchecked {
-            warnings.push(
+            findings.push(
                 "no selector was checked; give the target's objects with --cluster-state"
                     .to_owned(),
             );
@@ -128,33 +136,41 @@ impl<'a> Target<'a> {
                 self.index.has_objects_in(&own.namespace) && !self.index.has_workload(&own)
             })
         {
-            warnings.push("no workload has the name in spec.targetRef there".to_owned());
+            findings.push("no workload has the name in spec.targetRef there".to_owned());
         }
-        self.has_misfit |= !misfits.is_empty();
-        for warning in misfits.iter().map(describe).chain(warnings) {
-            self.warnings
-                .entry(warning)
+        if self.is_portable {
+            self.misfits.extend(misfits.iter().map(describe));
+        }
+        for finding in misfits.iter().map(describe).chain(findings) {
+            self.findings
+                .entry(finding)
                 .or_default()
                 .push(output::policy_name(&object.key(), true));
         }
         Ok(object)
     }
 
-    /// Prints the warnings.
-    pub(super) fn finish(self) -> Exit {
-        for (warning, policies) in self.warnings {
-            report(&escaped(&format!(
-                "warning: {warning}\n  in {}",
-                output::list_some(policies, 3)
-            )));
+    /// Reports the findings. Fails if a policy does not fit.
+    pub(super) fn finish(&self) -> Result<(), CommandError> {
+        for (finding, policies) in &self.findings {
+            let level = if self.misfits.contains(finding) { "error" } else { "note" };
+            let policies = output::list_some(policies, 3);
+            report(&escaped(&format!("{level}: {finding}\n  in {policies}")));
         }
+        if !self.misfits.is_empty() {
+            return Err(CommandError::negative(
+                "nothing was exported: the policies do not fit the target",
+            )
+            .with_hint("follow the steps above, and repeat the command"));
+        }
+
         let Mapping { namespaces, labels, used } = &self.mapping;
         for old in namespaces.keys().chain(labels.keys()).filter(|old| !used.contains(*old)) {
-            report(&escaped(&format!(
-                "warning: no exported policy has {old}, so its mapping changed nothing"
-            )));
+            let text =
+                format!("note: no exported policy has {old}, so its mapping changed nothing");
+            report(&escaped(&text));
         }
-        if self.is_portable && self.has_misfit { Exit::Negative } else { Exit::Done }
+        Ok(())
     }
 }
 

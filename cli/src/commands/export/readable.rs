@@ -1,12 +1,13 @@
 //! Exports the compact form and the Helm form.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use netenf_api::metadata::EXPORTED_LABEL;
 use netenf_api::{Mode, WorkloadNetworkPolicy};
 use netenf_derive::backend::delivery::EARLY;
 use netenf_form::{Chart, DirectionInName, Extent, Manifest, Source, Surroundings, Workload};
 use netenf_objects::{Index, object};
-use netenf_policy::PolicyObject;
+use netenf_policy::{Policy, PolicyObject};
 use netenf_store::Resource;
 use serde_json::json;
 
@@ -15,7 +16,7 @@ use super::portable::Target;
 use super::{Args, File, SelectorForm, chart, native_objects};
 use crate::args::GlobalArgs;
 use crate::error::CommandError;
-use crate::output::{self, escaped_line, print, report};
+use crate::output::{escaped_line, print, report};
 use crate::wiring::form;
 
 /// The policies of one export.
@@ -23,6 +24,8 @@ pub(super) struct Export<'a> {
     pub(super) args: &'a Args,
     pub(super) global: &'a GlobalArgs,
     pub(super) index: &'a Index,
+    /// The same objects, or those that the folder remembers.
+    pub(super) known: &'a Index,
     pub(super) sources: Vec<Source>,
 }
 
@@ -74,7 +77,7 @@ impl Export<'_> {
             return Err(CommandError::usage(
                 "nothing was written: a file of the compact form holds a whole namespace",
             )
-            .with_hint("select namespace/NAME, or leave out --output-dir"));
+            .with_hint("select namespace/NAME, or add --form native"));
         }
 
         let mut known = folder::Objects::default();
@@ -88,8 +91,7 @@ impl Export<'_> {
         };
         let beside =
             Surroundings { objects: known.of_user, adds_labels, direction_in_name, extent };
-        let manifests =
-            netenf_form::compact(&self.sources, &beside).map_err(|error| form::error(&error))?;
+        let manifests = self.with_free_names(beside, &known.exported)?;
 
         match output_dir {
             Some(path) => {
@@ -99,7 +101,6 @@ impl Export<'_> {
             None => print(&form::joined(&manifests))?,
         }
 
-        self.report_overwritten(&manifests, &known.exported);
         // A part of a namespace may rely on the shared policy of the native form, and the other way.
         if extent == Extent::Whole {
             known.exported.extend(self.applied_objects());
@@ -155,20 +156,50 @@ impl Export<'_> {
         objects
     }
 
-    /// Warns of NetworkPolicies in the cluster that have one of the short names and other rules.
-    fn report_overwritten(&self, manifests: &[Manifest], exported: &BTreeSet<PolicyObject>) {
-        let new = Index::of(object::parse_objects("", &form::joined(manifests)).0);
-        let new: BTreeMap<_, _> = new.policies().map(|policy| (&policy.object, policy)).collect();
-        let overwritten = self.index.policies().filter(|old| {
-            !exported.contains(&old.object) && new.get(&old.object).is_some_and(|new| new != old)
-        });
+    /// The compact form, without the name of a policy that a person has written. Its label, or a file
+    /// that is `exported`, shows that a policy is ours.
+    fn with_free_names(
+        &self,
+        mut beside: Surroundings,
+        exported: &BTreeSet<PolicyObject>,
+    ) -> Result<Vec<Manifest>, CommandError> {
+        let compact = |sources: &[Source], beside: &Surroundings| {
+            netenf_form::compact(sources, beside).map_err(|error| form::error(&error))
+        };
 
-        let names = output::list_some(overwritten.map(|policy| &policy.object), 3);
-        if !names.is_empty() {
-            report(&escaped_line(&format!(
-                "warning: applying the export replaces {names}; rename what you wrote by hand"
-            )));
+        let foreign = self.known.foreign_policies();
+        while !foreign.is_empty() {
+            let manifests = compact(&self.sources, &beside)?;
+            let new = Index::of(object::parse_objects("", &form::joined(&manifests)).0);
+            let models = new.policies().chain(new.plugin_policies());
+            let models: Vec<&Policy> = models.map(|policy| &**policy).collect();
+
+            // An export without the label may be applied already, and then has the same rules.
+            let taken =
+                foreign.iter().filter(|old| !models.contains(old)).map(|old| old.object.whole());
+            let taken = taken.filter(|object| {
+                !exported.contains(object)
+                    && !beside.objects.contains(object)
+                    && manifests.iter().any(|manifest| manifest.objects.contains(object))
+            });
+            let taken: BTreeSet<_> = taken.collect();
+            if taken.is_empty() {
+                break;
+            }
+
+            for object in &taken {
+                report(&escaped_line(&format!(
+                    "note: {object} is not netenf's, so the export takes another name; both policies apply"
+                )));
+            }
+            beside.objects.extend(taken);
         }
+
+        let mut sources = self.sources.clone();
+        for source in &mut sources {
+            source.add_label(EXPORTED_LABEL, "true");
+        }
+        compact(&sources, &beside)
     }
 }
 

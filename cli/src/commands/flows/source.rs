@@ -145,7 +145,7 @@ fn visit_live(
     match &*record {
         Record::Flow(_) => visit(Item::Record(record, &[], rule.as_deref())),
         Record::Lost(lost) if filter.matches_time(lost.time) => {
-            warn_of_loss(lost.count, lost.node.as_deref(), &lost.origin);
+            report_lost_flows(lost.count, lost.node.as_deref(), &lost.origin);
             visit(Item::Record(record, netenf::encode_loss(lost.clone()).as_bytes(), None))
         }
         Record::Lost(_) | Record::NodeStatus(_) => Ok(true),
@@ -190,7 +190,7 @@ fn read_agent(
                 wants_more
             }
             FlowEvent::Interrupted { error, retry_in } => {
-                report(&escaped(&format!("warning: {error}; trying again in {retry_in:?}")));
+                report(&escaped(&format!("{error}; trying again in {retry_in:?}")));
                 true
             }
             FlowEvent::Idle => true,
@@ -230,14 +230,14 @@ fn decode(message: &v1::Observation) -> Result<(Observation, Option<String>), Co
     Ok((flow, rule))
 }
 
-/// Warns of a loss in the selected time. Returns it if a recording can hold it.
+/// Reports a loss in the selected time. Returns it if a recording can hold it.
 fn report_loss(loss: &v1::Loss, filter: &Filter) -> Option<LostEvents> {
     let time = loss.first.map(|time| Timestamp(time.seconds.saturating_mul(1_000_000_000)));
     if time.is_some() && !filter.matches_time(time) {
         return None;
     }
     let node = Some(loss.node.as_str()).filter(|node| !node.is_empty());
-    warn_of_loss(loss.count, node, &loss.reason);
+    report_lost_flows(loss.count, node, &loss.reason);
     // In a recording, a loss implies the backend of NetworkPolicies.
     (loss.count > 0 && loss.provider() != v1::Provider::Istio).then(|| LostEvents {
         count: loss.count,
@@ -247,14 +247,14 @@ fn report_loss(loss: &v1::Loss, filter: &Filter) -> Option<LostEvents> {
     })
 }
 
-fn warn_of_loss(count: u64, node: Option<&str>, reason: &str) {
+fn report_lost_flows(count: u64, node: Option<&str>, reason: &str) {
     let what = match count {
         0 => "flows may be missing".to_owned(),
         1 => "1 flow was lost".to_owned(),
         count => format!("{count} flows were lost"),
     };
     let place = node.map_or_default(|node| format!(" on node {node}"));
-    report(&escaped(&format!("warning: {what}{place}: {reason}")));
+    report(&escaped(&format!("{what}{place}: {reason}")));
 }
 
 /// Adds the workloads to the flow of a node agent, which has only addresses.

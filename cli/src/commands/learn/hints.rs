@@ -129,7 +129,7 @@ fn hint_without_proposals(outcome: &LearningResult) -> &'static str {
 fn report_unassigned(outcome: &LearningResult) {
     for (what, count) in &outcome.entries_over_limit {
         let reports = output::pluralize(usize::try_from(*count).unwrap_or(usize::MAX), "report");
-        report(&format!("warning: too many distinct {what}: those of {reports} were left out"));
+        report(&format!("too many distinct {what}: those of {reports} were left out"));
     }
     let name = |unassigned: &Unassigned| output::peer(&render::peer(&unassigned.subject));
     let names: BTreeSet<String> = outcome.unassigned.iter().map(name).collect();

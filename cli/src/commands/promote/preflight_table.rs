@@ -1,4 +1,4 @@
-//! Prints the preflight.
+//! Each check of the preflight, as a table or as JSON.
 
 use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_api::Mode;
@@ -6,8 +6,7 @@ use netenf_store::ResourceKey;
 use netenf_workflow::Plan;
 use serde::Serialize;
 
-use crate::error::CommandError;
-use crate::output::{self, Items, JsonFormat, colored, escaped, print, wrapped};
+use crate::output::{self, colored, escaped, wrapped};
 
 /// The checks of one policy in `-o json`.
 #[derive(Serialize)]
@@ -27,15 +26,8 @@ struct CheckJson<'a> {
     details: &'a [String],
 }
 
-/// Prints the checks of all policies, as a table or as JSON.
-pub(super) fn print_preflight(
-    plan: &Plan,
-    mode: Mode,
-    format: Option<JsonFormat>,
-) -> Result<(), CommandError> {
-    if format == Some(JsonFormat::Json) {
-        return print(&output::json(&Items { items: items_json(plan, mode) })?);
-    }
+/// The checks of all policies as a table.
+pub(super) fn text(plan: &Plan) -> String {
     let names = || plan.checks.iter().map(|(key, _)| escaped(&key.name));
     let all = plan.checks.iter().flat_map(|(_, checks)| checks);
     let messages = all.map(|item| item.message.chars().count());
@@ -50,7 +42,7 @@ pub(super) fn print_preflight(
             text.extend(item.details.iter().map(|detail| format!("  - {}\n", escaped(detail))));
         }
     }
-    print(&text)
+    text
 }
 
 /// The checks of each policy.
@@ -77,17 +69,17 @@ fn object_json<'a>(key: &'a ResourceKey, checks: &'a [Check], mode: Mode) -> Pre
 fn result_name(result: CheckResult) -> &'static str {
     match result {
         CheckResult::Pass => "pass",
-        CheckResult::Warn => "warn",
+        CheckResult::Note => "note",
         CheckResult::Fail => "fail",
         CheckResult::Accepted => "accepted",
     }
 }
 
 /// The word for a result in its colour, filled to `width`.
-pub(super) fn result_text(result: CheckResult, word: &str, width: usize) -> String {
+fn result_text(result: CheckResult, word: &str, width: usize) -> String {
     let color = match result {
         CheckResult::Pass => 32,
-        CheckResult::Warn | CheckResult::Accepted => 33,
+        CheckResult::Note | CheckResult::Accepted => 33,
         CheckResult::Fail => 31,
     };
     colored(color, &format!("{word:<width$}"))

@@ -1,11 +1,10 @@
-//! Prints the verdict about a release, and what its check could not judge.
+//! Shows what the check of a release could not judge.
 
 use netenf_policy::Direction;
 use netenf_proposals::text::Command;
 use netenf_workflow::ReleaseReport;
 use serde::Serialize;
 
-use crate::error::CommandError;
 use crate::output::{self, escaped_line};
 
 /// The fields of `-o json` for a release.
@@ -20,7 +19,7 @@ pub(super) struct ReleaseJson<'a> {
 struct NotJudgedJson<'a> {
     object: &'a str,
     reason: &'a str,
-    /// The command that accepts it; `None` if it stops nothing.
+    /// The command that accepts it; `None` unless its kind is new.
     accept: Option<String>,
 }
 
@@ -53,13 +52,10 @@ pub(super) fn to_json<'a>(report: &'a ReleaseReport, accept: &Command) -> Releas
     ReleaseJson { not_judged: not_judged.collect(), opened: opened.collect() }
 }
 
-/// Prints the objects that stop the check, and the command that accepts their kinds.
-pub(super) fn print_new_kinds(
-    report: &ReleaseReport,
-    accept: &Command,
-) -> Result<(), CommandError> {
+/// Reports the objects that stop the check, and the command that accepts their kinds.
+pub(super) fn report_new_kinds(report: &ReleaseReport, accept: &Command) {
     if report.unaccepted_kinds.is_empty() {
-        return Ok(());
+        return;
     }
 
     let mut lines = vec!["New resources that are not checked:".to_owned()];
@@ -72,16 +68,7 @@ pub(super) fn print_new_kinds(
     if command.contains(" -f -") {
         lines.push("  pipe the same manifests into this command".to_owned());
     }
-    output::print(&lines.iter().map(|line| escaped_line(line) + "\n").collect::<String>())
-}
-
-/// What is said about a namespace whose release has passed the check.
-pub(super) fn verdict(report: &ReleaseReport, needed_changes: bool) -> &'static str {
-    if !report.is_empty() {
-        "is ready for the release, except for the warnings above"
-    } else if needed_changes {
-        "is ready for the release"
-    } else {
-        "needs nothing new for the release"
+    for line in &lines {
+        output::report(&escaped_line(line));
     }
 }

@@ -6,9 +6,8 @@ use netenf_analysis::preflight::{Check, CheckResult};
 use netenf_proposals::text::Advice;
 use netenf_store::{Resource, ResourceKey, StoreError};
 use netenf_tui::{Command, Job, Line, Outcome, Status, Tone, WritePlan};
-use netenf_workflow::{Level, Plan, StoreView as _, UserMessage};
+use netenf_workflow::{Level, NamespacePlan, Plan, StoreView as _, UserMessage};
 use netenf_workspace::Session;
-use netenf_workspace::denial_reports::DenialReports;
 use netenf_workspace::retry;
 
 use super::{namespace_job, request, store};
@@ -16,11 +15,12 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{self, connection_log};
 use crate::wiring::execution::result_line;
+use crate::wiring::refusal;
 
 pub(super) fn run(global: &GlobalArgs, job: &Job) -> Outcome {
     match job {
         Job::Write(decisions) => {
-            execute(global, None, |session, _| plan_decisions(session, decisions))
+            execute(global, None, |session| Ok(plan_decisions(session, decisions)?.into()))
         }
         Job::Run(command) => run_command(global, command, None),
     }
@@ -63,24 +63,15 @@ fn run_command(global: &GlobalArgs, command: &Command, dry_run: Option<DryRun>) 
             namespace_job::run(global, command, dry_run, outcome)
         });
     }
-    execute(global, dry_run, |session, global| {
+    execute(global, dry_run, |session| {
         if let Some(key) = command.outdated_object(|key| Some(&session.find(key)?.object)) {
             return Err(changed(&key).into());
         }
-        let plan = request::plan(session, command)?.0.plan;
-        let starts_protecting = |object: &netenf_store::Resource| {
-            object.mode() == Some(netenf_api::Mode::Protect)
-                && session
-                    .find(&object.key())
-                    .is_none_or(|before| before.object.mode() != object.mode())
-        };
-        if plan.objects().any(starts_protecting) {
-            global.reporter.send(DenialReports::read(&global.workspace()).warnings());
-        }
+        let (planned, _) = request::plan(session, command)?;
         if dry_run.is_none() {
-            require_shown(session, command, &plan)?;
+            require_shown(session, command, &planned.plan)?;
         }
-        Ok(plan)
+        Ok(planned)
     })
 }
 
@@ -104,12 +95,16 @@ fn changed(key: &ResourceKey) -> StoreError {
 fn execute(
     global: &GlobalArgs,
     dry_run: Option<DryRun>,
-    make_plan: impl Fn(&Session, &GlobalArgs) -> Result<Plan, CommandError>,
+    make_plan: impl Fn(&Session) -> Result<NamespacePlan, CommandError>,
 ) -> Outcome {
     with_messages(global, |global, outcome| {
         let session = Session::open_for_change(&global.workspace(), "review", dry_run)?;
-        let mut plan = make_plan(&session, global)?;
-        plan.warnings.extend(plan.preflight_error());
+        let mut planned = make_plan(&session)?;
+        if planned.is_refused() {
+            let text = format!("not promoted: {}", refusal::obstacles(&planned));
+            planned.plan.warnings.push(Level::Error.message(text));
+        }
+        let mut plan = planned.plan;
         outcome.failed_checks.extend(plan.failed_checks().map(|(_, check)| check.name));
         outcome.objects.extend(plan.objects().cloned());
         outcome.widened.clone_from(&plan.widened);
@@ -125,7 +120,7 @@ fn execute(
         }
         let results = plan.results.iter().map(|result| result_line(&session, result));
         outcome.lines.extend(results.map(|line| Tone::Plain.line(line)));
-        global.reporter.send(plan.follow_ups);
+        global.reporter.send(plan.effects.into_iter().chain(plan.follow_ups));
         session.await_agent(exit)
     })
 }
@@ -166,7 +161,7 @@ fn check_lines(check: &Check) -> impl Iterator<Item = Line> {
     let tone = match check.result {
         CheckResult::Fail => Tone::Bad,
         CheckResult::Pass => Tone::Good,
-        CheckResult::Warn | CheckResult::Accepted => Tone::Accent,
+        CheckResult::Note | CheckResult::Accepted => Tone::Accent,
     };
     let details = check.details.iter().map(|detail| Tone::Plain.line(format!("  - {detail}")));
     // The review has keys instead of the flags that hints end with.

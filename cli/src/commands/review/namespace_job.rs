@@ -13,7 +13,7 @@ use crate::args::{DryRun, GlobalArgs};
 use crate::error::{CommandError, Exit};
 use crate::output::{list_some, pluralize};
 use crate::wiring::execution::summary_lines;
-use crate::wiring::namespace_report::check_lines;
+use crate::wiring::refusal::{check_lines, notes};
 
 /// The most undecided connections that a refusal names.
 const MAX_NAMED: usize = 5;
@@ -29,13 +29,12 @@ pub(super) fn run(
     let step = command.step();
     let (mut result, wait) = request::plan(&session, command)?;
     if let Some((namespace, step)) = step {
-        let is_checked = matches!(step, NamespaceStep::Protect | NamespaceStep::Confirm);
-        if is_checked && result.is_refused() {
+        if result.is_refused() {
             refuse(&result, outcome);
             return Ok(Exit::Negative);
         }
-        let lines = result.summary.iter().cloned().chain(check_lines(&result));
-        outcome.lines.extend(lines.map(|line| Tone::Plain.line(line)));
+        outcome.lines.extend(result.summary.iter().map(|line| Tone::Plain.line(line)));
+        global.reporter.send(notes(&result).into_iter().chain(result.plan.effects.iter().cloned()));
         add_offers(namespace, &mut result);
         outcome.wait = wait;
         if step == NamespaceStep::Protect && result.plan.objects().any(has_time_limit) {
@@ -55,7 +54,8 @@ pub(super) fn run(
     }
     let exit = match step {
         Some((namespace, _)) => {
-            let exit = session.write_namespace_plan(&mut plan)?;
+            plan.remove_details();
+            let exit = session.write_plan(&mut plan)?;
             let lines = summary_lines(&session, namespace, &plan);
             outcome.lines.splice(0..0, lines.into_iter().map(|line| Tone::Strong.line(line)));
             exit
@@ -105,10 +105,5 @@ fn add_offers(namespace: &str, result: &mut NamespacePlan) {
         let names = result.unnamed_servers.iter().map(|unnamed| qualified_name(&unnamed.workload));
         let text = format!("outside servers of {} are known only by address", list_some(names, 5));
         plan.notes.push(offer(text, "--dns-proxy"));
-    }
-    if !result.discovering.is_empty() {
-        let names = list_some(result.discovering.iter().map(qualified_name), 5);
-        plan.notes
-            .push(offer(format!("{names} will reach only today's targets"), "--future-targets"));
     }
 }

@@ -1,15 +1,18 @@
 //! Runs the step that a command of the review asks for.
 
+use netenf_api::Mode;
 use netenf_proposals::lifecycle::Stored;
 use netenf_tui::{Command, Request};
 use netenf_workflow::{
     AcknowledgeRequest, NamespacePlan, NamespaceStep, PromoteRequest, StoreView as _,
 };
 use netenf_workspace::Session;
-use netenf_workspace::step::{self, Allowance, Confirmation, Connections, Promotion};
+use netenf_workspace::step::{
+    self, Allowance, Confirmation, Connections, Outcomes, Promotion, Targets,
+};
 
 use crate::error::CommandError;
-use crate::wiring::StateArgs;
+use crate::wiring::{StateArgs, refusal};
 
 /// The changes of a command, and the seconds to wait between its dry run and its change.
 pub(super) fn plan(
@@ -20,16 +23,24 @@ pub(super) fn plan(
     let ids = command.connection_ids();
     let selected: Vec<&Stored> =
         command.objects.iter().filter_map(|object| session.find(&object.key())).collect();
+    let targets = Targets::objects(selected.iter().map(|stored| stored.object.key()));
 
     let plan = match command.request() {
         Request::Step(step, request) => {
             return plan_step(session, command.namespace().unwrap_or_default(), step, request);
         }
-        Request::Promote(request) => {
-            let read_traffic = || session.expected_traffic(objects);
-            netenf_workflow::promote(session, &selected, &request, read_traffic)?
+        Request::Promote(mode, request) => {
+            let promotion = Promotion::new(targets, objects, request);
+            let outcomes = match mode {
+                Mode::Monitor => step::monitor(session, &promotion)?,
+                Mode::Protect => step::protect(session, &promotion)?,
+            };
+            return Ok((join(outcomes)?, 0));
         }
-        Request::Demote(target) => step::demote(session, &selected, None, target)?,
+        Request::Demote(to) => {
+            let namespaces = targets.with_policies(session, || session.index_or_known(None))?;
+            join(step::demote(session, &targets.in_each(&namespaces), to))?.plan
+        }
         Request::Rollback => netenf_workflow::rollback(session, &selected, None)?,
         Request::Allow(by) => {
             let connections = Connections::Ids(&ids);
@@ -59,24 +70,41 @@ fn plan_step(
 ) -> Result<(NamespacePlan, i64), CommandError> {
     let objects = &StateArgs::default();
     let promotion = Promotion::new(namespace, objects, request);
-    let all: Vec<&Stored> =
-        session.objects_in(namespace).filter_map(|object| session.find(&object.key())).collect();
+    let targets = &promotion.targets;
 
-    let outcome = match step {
+    let outcomes = match step {
         NamespaceStep::Monitor => step::monitor(session, &promotion)?,
         NamespaceStep::Protect => step::protect(session, &promotion)?,
         NamespaceStep::Confirm => {
             // The review waits between its last dry run and the change.
             let wait = if session.is_dry_run() { None } else { Some(0) };
-            let Confirmation { mut outcome, doubts, wait } =
-                step::confirm(session, namespace, wait)?;
-            outcome.plan.warnings.extend(doubts);
+            let requirements = &promotion.request.requirements;
+            let Confirmation { outcome, wait } =
+                step::only(step::confirm(session, targets, requirements, wait)?)?;
             return Ok((outcome, wait));
         }
-        NamespaceStep::Suspend => step::suspend(session, &all, None)?.into(),
-        NamespaceStep::Resume => {
-            step::resume(session, &all, || session.expected_traffic(objects))?.into()
-        }
+        NamespaceStep::Suspend => step::suspend(session, &[targets.in_namespace(namespace)], None),
+        NamespaceStep::Resume => step::resume(session, &promotion)?,
     };
-    Ok((outcome, 0))
+    Ok((step::only(outcomes)?, 0))
+}
+
+/// One outcome for the objects of several namespaces. A dialog makes all of its changes, or none.
+fn join(outcomes: Outcomes) -> Result<NamespacePlan, CommandError> {
+    let outcomes = outcomes.into_values().collect::<Result<Vec<_>, _>>()?;
+    let mut joined = refusal::merge(&outcomes);
+    if joined.is_refused() {
+        return Ok(joined);
+    }
+
+    for NamespacePlan { plan, .. } in outcomes {
+        joined.plan.notes.extend(plan.notes);
+        joined.plan.warnings.extend(plan.warnings);
+        joined.plan.operations.extend(plan.operations);
+        joined.plan.revisions.extend(plan.revisions);
+        joined.plan.results.extend(plan.results);
+        joined.plan.effects.extend(plan.effects);
+        joined.plan.follow_ups.extend(plan.follow_ups);
+    }
+    Ok(joined)
 }

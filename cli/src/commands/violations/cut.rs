@@ -13,26 +13,27 @@ use super::{Args, Format};
 use crate::output::{escaped, pluralize, report};
 
 impl Args {
-    /// The undecided violations that the policies among `objects` have cut. Warns if some may be missing.
+    /// The undecided violations that the policies among `objects` have cut, and whether some are missing.
     pub(super) fn cut_violations<'a>(
         &self,
         session: &Session,
         objects: &[&'a Stored],
-    ) -> Vec<ListedViolation<'a>> {
+    ) -> (Vec<ListedViolation<'a>>, bool) {
         let mut full = objects.to_vec();
         full.retain(|policy| policy.object.cut_violations() > 0);
         // The other formats print the IDs of violations, which `allow` and `ack` find only in a status.
         let is_needed = self.output == Format::Table && !full.is_empty();
         let traffic = is_needed.then(|| session.recorded_traffic(&self.recording.state));
         let Some(Ok(RecordedTraffic { index, edges, denied, table_gaps, .. })) = &traffic else {
-            for policy in full {
-                warn_of_missing(policy, 0);
+            for policy in &full {
+                report_missing(policy, 0);
             }
-            return Vec::new();
+            return (Vec::new(), !full.is_empty());
         };
         let stored = session.objects().iter().map(|stored| &stored.object);
         let folder = session.state().ok().filter(|_| !session.is_cluster());
         let mut entries = Vec::new();
+        let mut is_incomplete = false;
         for policy in full {
             let cut = CutViolations { index, passed: edges, denied }.of(&policy.object, &stored);
             let has_whole_table = match &folder {
@@ -40,7 +41,7 @@ impl Args {
                 None => table_gaps.get(&policy.object.key().namespace).is_some_and(Vec::is_empty),
             };
             if !has_whole_table || !CutViolations::can_find_all(&policy.object) {
-                warn_of_missing(policy, cut.len());
+                is_incomplete |= report_missing(policy, cut.len());
             }
 
             entries.extend(cut.into_iter().map(|violation| ListedViolation {
@@ -49,16 +50,16 @@ impl Args {
                 acknowledged: None,
             }));
         }
-        entries
+        (entries, is_incomplete)
     }
 }
 
-fn warn_of_missing(Stored { object, .. }: &Stored, found: usize) {
-    if let count @ 1.. = object.cut_violations().saturating_sub(found) {
+/// Returns whether more were cut than `found`.
+fn report_missing(Stored { object, .. }: &Stored, found: usize) -> bool {
+    let count = object.cut_violations().saturating_sub(found);
+    if count > 0 {
         let missing = pluralize(count, "older violation");
-        report(&escaped(&format!(
-            "warning: the list of {} is full and lacks {missing}",
-            object.key()
-        )));
+        report(&escaped(&format!("the list of {} is full and lacks {missing}", object.key())));
     }
+    count > 0
 }

@@ -11,7 +11,7 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{escaped, place, report};
 use crate::wiring::direct_flows::{
-    DirectLearner, DirectSource, Event, Extent, listed_drops, recent_until, warn_of_losses,
+    DirectLearner, DirectSource, Event, Extent, listed_drops, recent_until, report_losses,
 };
 use crate::wiring::drops;
 use crate::wiring::interrupt::Interrupt;
@@ -35,7 +35,7 @@ struct DropWatch<'a> {
     due: Option<Instant>,
     earliest: Instant,
     objects_read: Instant,
-    /// The lost flows of which it has warned.
+    /// The lost flows that it has reported.
     lost: u64,
     has_unknown_verdicts: bool,
 }
@@ -53,7 +53,7 @@ impl Args {
         match DirectSource::find(global) {
             Err(error) if error.exit() == Exit::Failed && cluster.serves_our_resources()? => {
                 let cause = error.describe(place());
-                report(&escaped(&format!("warning: only stored violations are listed: {cause}")));
+                report(&escaped(&format!("only stored violations are listed: {cause}")));
                 Ok(None)
             }
             found => found.map(Some),
@@ -151,10 +151,10 @@ impl<'a> DropWatch<'a> {
     fn find(&mut self) -> Vec<Violation> {
         let (learner, started) = (self.learner.learner(), Instant::now());
         let learned = learner.result();
-        warn_of_losses(learned.funnel.lost.saturating_sub(self.lost));
+        report_losses(learned.funnel.lost.saturating_sub(self.lost));
         self.lost = learned.funnel.lost;
         if !self.has_unknown_verdicts {
-            self.has_unknown_verdicts = drops::warn_of_unknown_verdicts(&learned);
+            self.has_unknown_verdicts = drops::report_unknown_verdicts(&learned);
         }
         let mut found = drops::find(&[], &learned, learner.cluster());
         found.retain(self.is_selected);

@@ -4,6 +4,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use netenf_analysis::coverage::RecordedInput;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
 use netenf_flows::{Record, Summary};
@@ -12,7 +13,7 @@ use netenf_objects::Index;
 
 use super::{DirectSource, Event};
 use crate::error::CommandError;
-use crate::output::{escaped, place, report};
+use crate::output::{escaped, place, pluralize, report};
 use crate::wiring::recording::{ReadRecording, Recording};
 
 /// The shortest pause between two readings of the objects.
@@ -29,6 +30,8 @@ pub(crate) struct DirectLearner<'a> {
     source: &'a DirectSource,
     recording: &'a Recording,
     read: ReadRecording,
+    /// The number of records that could not be read.
+    unreadable: usize,
     /// Whether the flows are newer than the first objects.
     is_following: bool,
     /// Each of them causes one reading. The pods of another cluster never appear.
@@ -59,7 +62,14 @@ impl<'a> DirectLearner<'a> {
         Self {
             source,
             recording,
-            read: ReadRecording { learner, summary: Summary::default(), recorded, times },
+            read: ReadRecording {
+                learner,
+                summary: Summary::default(),
+                recorded,
+                times,
+                inputs: Vec::new(),
+            },
+            unreadable: 0,
             is_following: false,
             unknown_pods: HashSet::new(),
             lacks_pods: false,
@@ -86,7 +96,10 @@ impl<'a> DirectLearner<'a> {
                 crate::wiring::recording::observe(learner, (recorded, times), record);
             }
             Event::Gap(gap) => self.read.learner.add_interruption(gap),
-            Event::Unreadable => self.read.learner.add_error(),
+            Event::Unreadable => {
+                self.unreadable += 1;
+                self.read.learner.add_error();
+            }
             Event::CaughtUp => self.is_following = true,
             Event::Tick if self.lacks_pods && self.is_reading_due() => self.add_objects(),
             Event::Tick => {}
@@ -109,6 +122,15 @@ impl<'a> DirectLearner<'a> {
         if self.lacks_pods {
             self.add_objects();
         }
+
+        let periods = self.read.recorded.periods();
+        let problem = || format!("{} could not be read", pluralize(self.unreadable, "record"));
+        self.read.inputs.push(RecordedInput {
+            name: self.source.server.title().to_owned(),
+            namespace: None,
+            period: periods.first().zip(periods.last()).map(|(first, last)| (first.0, last.1)),
+            problem: (self.unreadable > 0).then(problem),
+        });
         self.read
     }
 
@@ -161,7 +183,7 @@ impl<'a> DirectLearner<'a> {
         let loaded = learner.update_cluster(|index| Some(update(Arc::get_mut(index)?, &load)));
         if let Some(Err(error)) = loaded {
             let error = CommandError::from(error).describe(place());
-            report(&escaped(&format!("warning: the cluster's objects may be outdated: {error}")));
+            report(&escaped(&format!("the cluster's objects may be outdated: {error}")));
         }
         self.next_reading = Instant::now() + SHORTEST_PAUSE.max(started.elapsed() * PAUSE_FACTOR);
     }

@@ -19,13 +19,13 @@ pub(crate) fn load(cluster: &Connection) -> Vec<Violation> {
     text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
-/// Adds `drops`, and warns if that fails.
+/// Adds `drops`, and says so if that fails.
 pub(crate) fn add(cluster: &Connection, drops: &[Violation]) {
     if !drops.is_empty()
         && let Err(error) = save(cluster, drops)
     {
         report(&escaped(&format!(
-            "warning: these IDs work only while the source has their flows: cannot write the cache: {error}"
+            "these IDs work only while the source has their flows: cannot write the cache: {error}"
         )));
     }
 }

@@ -163,7 +163,7 @@ impl DirectSource {
             let is_over = is_caught_up && left.is_some_and(|left| left.is_zero());
             if checked.is_err() || is_over || interrupt.is_caught() {
                 if let Some(gap) = progress.open_gap() {
-                    progress.warn_of_gap(&gap);
+                    progress.report_gap(&gap);
                     let _ = visit(Event::Gap(&gap))?;
                 }
                 break checked;
@@ -172,7 +172,7 @@ impl DirectSource {
         };
         if unreadable > 0 {
             let sample = &output.counts.borrow().unreadable_sample;
-            progress.warn(&format!("cannot read {unreadable} of the records: {sample}"));
+            progress.report(&format!("cannot read {unreadable} of the records: {sample}"));
         }
         result
     }
@@ -206,7 +206,7 @@ impl<'a> StreamProgress<'a> {
         }
     }
 
-    /// Counts the flows, and warns of gaps and of nodes that do not report.
+    /// Counts the flows, and reports gaps and nodes that do not report.
     fn add(&mut self, batch: &[Delivery]) {
         for delivery in batch {
             match delivery {
@@ -215,9 +215,9 @@ impl<'a> StreamProgress<'a> {
                     if status.state != NodeState::Connected =>
                 {
                     let nodes = list_some(status.nodes.iter().map(ToString::to_string), 3);
-                    self.warn(&format!("{} gets no flows from {nodes}", self.server.title()));
+                    self.report(&format!("{} gets no flows from {nodes}", self.server.title()));
                 }
-                Delivery::Interruption(gap) => self.warn_of_gap(gap),
+                Delivery::Interruption(gap) => self.report_gap(gap),
                 Delivery::Record(Record::Lost(_) | Record::NodeStatus(_))
                 | Delivery::Receipt(_) => {}
             }
@@ -256,7 +256,7 @@ impl<'a> StreamProgress<'a> {
                         "check it with kubectl logs -n {namespace} service/{service}"
                     )));
                 }
-                self.warn(&format!(
+                self.report(&format!(
                     "{}; trying again ({count} of {MAX_FAILURES})",
                     failure.cause()
                 ));
@@ -276,14 +276,14 @@ impl<'a> StreamProgress<'a> {
         Some(Interruption { node: None, since, until: SystemTime::now().into() })
     }
 
-    fn warn_of_gap(&self, gap: &Interruption) {
+    fn report_gap(&self, gap: &Interruption) {
         let [since, until] = [gap.since, gap.until].map(time_text);
         let node = gap.node.as_ref().map_or_default(|node| format!(" of node {node}"));
-        self.warn(&format!("flows{node} from {since} to {until} may be missing"));
+        self.report(&format!("flows{node} from {since} to {until} may be missing"));
     }
 
-    fn warn(&self, text: &str) {
-        self.spinner.report(&escaped(&format!("warning: {text}")));
+    fn report(&self, text: &str) {
+        self.spinner.report(&escaped(text));
     }
 }
 

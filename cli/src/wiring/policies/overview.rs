@@ -20,6 +20,7 @@ use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_loader::ClusterObjects;
 use netenf_loader::object_source;
 use netenf_objects::diagnostic::{Effect, Subject};
+use netenf_objects::index::UncertainRelease;
 use netenf_objects::object::Kind;
 use netenf_objects::{Diagnostic, Object};
 use netenf_overview::{Completeness, Input, Overview, Releases, Source};
@@ -59,6 +60,8 @@ pub(crate) struct Inventory {
     pub(crate) traffic: RecordedTraffic,
     /// The recorded seconds after which a rule is reported as unused.
     pub(crate) unused_for: Option<i64>,
+    /// Whether rules that no manifest declares are reported.
+    pub(crate) lists_undeclared: bool,
     input: PolicyInput,
     sources: Sources,
     denials: Vec<Violation>,
@@ -174,6 +177,7 @@ impl Inventory {
                 is_incomplete,
             },
             unused_for: None,
+            lists_undeclared: false,
             input: input.clone(),
             traffic,
             denials,
@@ -217,12 +221,7 @@ impl Inventory {
         if overview.namespaces.is_empty() && overview.unread.is_empty() {
             self.check_namespace()?;
         }
-        // Manifests often lack their Namespace, and code scanning shows a finding only in a file.
-        for finding in &mut overview.findings {
-            if finding.file.is_none() && finding.object.kind == "Namespace" {
-                finding.file = self.namespace_files.get(&finding.object.name).cloned();
-            }
-        }
+        self.add_files(&mut overview);
         let gaps = loaded
             .diagnostics
             .iter()
@@ -234,13 +233,24 @@ impl Inventory {
                 output::list_some(gaps, 3)
             ));
         }
-        overview.notes.extend_from_slice(&self.notes);
+        let notes = self.notes.iter().filter(|note| !overview.unread.contains(note));
+        overview.notes.extend(notes.cloned());
         if !self.input.filename.is_empty() || !self.input.state.rendered.is_empty() {
             overview.releases = Some(self.releases);
         }
         // The process ends soon, and freeing thousands of policies takes a tenth of its time.
         mem::forget(loaded);
         Ok(overview)
+    }
+
+    /// Gives the findings about a Namespace a file. Manifests often lack their Namespace, and code
+    /// scanning shows a finding only in a file.
+    pub(crate) fn add_files(&self, overview: &mut Overview) {
+        for finding in &mut overview.findings {
+            if finding.file.is_none() && finding.object.kind == "Namespace" {
+                finding.file = self.namespace_files.get(&finding.object.name).cloned();
+            }
+        }
     }
 
     /// Calls `analysis` with a result of [`Self::policies`], the objects and the traffic.
@@ -264,6 +274,21 @@ impl Inventory {
                 None => unread.push(format!("{location}: {message}")),
             }
         }
+        let is_reported = |object: &PolicyObject| {
+            let namespaces = self.global.selected_namespace().zip(object.namespace.as_deref());
+            namespaces.is_none_or(|(selected, namespace)| selected == namespace)
+        };
+        let with_variable = self.files.iter().filter(|(_, source)| source.has_variable);
+        for (object, _) in with_variable.filter(|(object, _)| is_reported(object)) {
+            unread.push(format!(
+                "{object} has a variable, so its rules and the denials in its namespace are not checked"
+            ));
+        }
+        let releases = loaded.index.uncertain_releases();
+        unread.extend(
+            releases.filter(|release| is_reported(&release.object)).map(UncertainRelease::note),
+        );
+
         let mut policies = loaded.policies.clone();
         if !self.input.assume_protect {
             policies.extend(monitoring(loaded));
@@ -294,6 +319,7 @@ impl Inventory {
                 declared: &self.declared.connections,
                 limit,
             }),
+            lists_undeclared: self.lists_undeclared,
             denials: &self.denials,
             unenforced: self.unenforced.as_deref(),
             declared: &self.declared.connections,

@@ -113,8 +113,16 @@ fn cilium_allows_what_is_declared(
 ) {
     let file = tempfile::NamedTempFile::with_suffix(".yaml").unwrap();
     std::fs::write(&file, manifests).unwrap();
-    let mut arguments =
-        vec!["derive", "-n=shop", "-o=json", "-f", file.path().to_str().unwrap(), "--enforcer"];
+    let mut arguments = vec![
+        "derive",
+        "-n=shop",
+        "-o=json",
+        "--scope=workload",
+        "--accept=uncovered",
+        "-f",
+        file.path().to_str().unwrap(),
+        "--enforcer",
+    ];
     arguments.extend(enforcer.split(' '));
     let derived: Value = serde_json::from_str(&run_without_folder(&arguments)).unwrap();
     let objects = [running(), derived["items"].as_array().unwrap().clone()].concat();

@@ -43,9 +43,10 @@ fn a_pod_is_open_on_a_node_without_the_plugin(
     };
     let case = case("control-allowed", edit, "{ports: [{port: 1}]}");
     assert_all(&case, if is_open { "works" } else { "fails" });
-    for command in
-        ["promote api -n shop --protect --dry-run --dir monitored", "audit -f policy.yaml"]
-    {
+    for command in [
+        "promote api -n shop --protect --accept monitor --dry-run --dir monitored",
+        "audit -f policy.yaml",
+    ] {
         assert_eq!(
             case.json(command).to_string().contains("nodes without the network plugin"),
             is_open,
@@ -195,8 +196,9 @@ fn our_policy_gets_the_verdict_of_its_export(
     case.environment.write("ours/shop/web.policy.yaml", policy.to_string());
     // With its settings, an export that Cilium would refuse fails.
     let objects = if has_proxy == "true" { "-f objects.yaml" } else { "" };
-    let export = case.environment.run(&format!("export -A --dir ours {objects}"));
-    case.environment.write("export.yaml", export.stdout);
+    case.environment.block_undecided("--all -A --dir ours --cluster-state objects.yaml");
+    let export = format!("export --form native -A --dir ours --accept dns {objects}");
+    case.environment.write("export.yaml", case.environment.run_ok(&export));
     for policies in ["--dir ours", "-f export.yaml"] {
         assert_eq!(
             case.json(&format!("check --from shop/sts/web --to {name}:443 {policies}"))["verdict"],
@@ -283,7 +285,7 @@ fn a_pod_without_an_owner_is_named_where_the_plugin_may_leave_it_out(
     case.add_object("{apiVersion: v1, kind: Pod, metadata: {name: bare, namespace: shop, labels: {app: api}}, spec: {containers: []}}");
     case.add_monitored_policy();
     for command in [
-        "promote api -n shop --protect --dry-run --dir monitored",
+        "promote api -n shop --protect --accept monitor --dry-run --dir monitored",
         "audit -f policy.yaml",
         "check --from shop/sts/web --to shop/pod/bare:80 -f policy.yaml",
     ] {
@@ -353,7 +355,8 @@ fn another_policy_may_open_the_tunnel(
     });
     case.add_object(&other.to_string());
     case.add_monitored_policy();
-    let output = case.json("promote api -n shop --protect --dry-run --dir monitored");
+    let output =
+        case.json("promote api -n shop --protect --accept monitor --dry-run --dir monitored");
     let fails = super::items(&output["items"][0]["preflight"]).any(|found| found["item"] == check);
     assert_eq!(
         (case.check(), fails),

@@ -7,7 +7,7 @@ use super::networks::{case, on_cilium};
 use super::{Case, answer, items};
 use crate::environment::Environment;
 
-const PREFLIGHT: &str = "promote api -n shop --protect --dry-run --dir monitored";
+const PREFLIGHT: &str = "promote api -n shop --protect --accept monitor --dry-run --dir monitored";
 
 const CILIUM_DENIAL: &str = "{apiVersion: cilium.io/v2, kind: CiliumNetworkPolicy, metadata: {name: closed, namespace: shop}, \
     spec: {endpointSelector: {matchLabels: {app: api}}, ingressDeny: [{fromEndpoints: [{}]}]}}";
@@ -46,7 +46,7 @@ fn a_drop_that_a_deny_rule_explains_is_listed_once(#[case] plugin: &str, #[case]
     case.add_object(policy);
     case.add_monitored_policy();
     let blocked = case.preflight_check("blocked").unwrap();
-    assert_eq!(blocked["result"], "warn");
+    assert_eq!(blocked["result"], "fail");
     assert!(blocked["hint"].to_string().contains("check -n shop --dir monitored"), "{blocked}");
     assert_eq!(case.preflight_check("declared"), None);
 
@@ -189,20 +189,6 @@ fn explain_names_the_policies_of_a_waypoint() {
         case.json(&format!("explain shop/sts/{workload}")).to_string().contains("closed")
     };
     assert_eq!(["api", "web"].map(names_it), [true, false]);
-}
-
-#[test]
-fn the_hint_about_denied_traffic_can_be_pasted() {
-    let mut case = case("control-allowed", |objects| objects, "{ports: [{port: 1}]}");
-    case.fields["flags"] = "--enforcer calico".into();
-    case.add_monitored_policy();
-    case.json("learn --input-file flows.jsonl --dir monitored");
-    let check = case.preflight_check("traffic").unwrap().to_string();
-    let (_, rest) = check.split_once("kubectl netenf ").unwrap();
-    let (command, _) = rest.split_once(" lists them").unwrap();
-    assert!(command.ends_with("--enforcer=calico -n shop --dir monitored"), "{command}");
-    let run = case.environment.run(command);
-    assert!(run.stdout.contains("8080/TCP"), "{run}");
 }
 
 #[rstest]
@@ -425,7 +411,7 @@ fn a_client_without_pods_uses_the_family_of_the_service(
             "spec": {"selector": "app == 'api'", "ingress": [{"action": "Allow", "source": {"nets": [block]}}]},
         }).to_string());
     }
-    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [right; 4]);
+    assert_eq!([case.check(), case.map(""), case.draft("")], [right; 3]);
 }
 
 fn without_client_pod(objects: impl AsRef<str>) -> String {

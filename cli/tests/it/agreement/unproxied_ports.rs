@@ -21,11 +21,6 @@ fn annotate(objects: &str, workload: &str, key: &str, value: &str) -> Value {
     list
 }
 
-/// Leaves out the calls between replicas.
-fn count_blocked(output: &Value) -> usize {
-    items(&output["blocked"]).filter(|edge| edge["source"] != edge["destination"]).count()
-}
-
 fn allow_only(case: &Case, account: &str) {
     let source = json!({"principals": [format!("cluster.local/ns/shop/sa/{account}")]});
     let policy = json!({
@@ -93,7 +88,7 @@ fn the_called_address_decides_whether_a_client_has_an_identity(
 
 fn assert_answers(mut case: Case, account: &str, [to_service, to_pod]: [&str; 2]) {
     allow_only(&case, account);
-    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [to_service; 4]);
+    assert_eq!([case.check(), case.map(""), case.draft("")], [to_service; 3]);
     let recording = "--input-file flows.jsonl";
     assert_eq!([case.map(recording), case.draft(recording)], [to_service; 2]);
     case.fields["to"] = "shop/sts/api:8080".into();
@@ -112,22 +107,17 @@ fn no_policy_of_istio_applies_to_the_metrics_of_a_sidecar() {
 }
 
 #[rstest]
-#[case("true", 0)]
-#[case("false", 1)]
 fn prometheus_scrapes_the_sidecar_if_it_merges_the_metrics(
-    #[case] merges: &str,
-    #[case] blocked: usize,
+    #[values("true", "false")] merges: &str,
 ) {
     let edit = |objects: String| {
         let scraped = annotate(&objects, "api", "prometheus.io/scrape", "true").to_string();
         annotate(&scraped, "api", "prometheus.istio.io/merge-metrics", merges).to_string()
     };
     let case = case("principal", edit, "");
-    allow_only(&case, "web");
-    let output = case.json(
-        "derive -f objects.yaml --against policy.yaml --monitoring kube-system/k8s-app=kube-dns",
-    );
-    assert_eq!(count_blocked(&output), blocked, "{output}");
+    let output = case.json("derive -f objects.yaml --explain --enforcer other");
+    let mut scrapes = items(&output["edges"]).filter(|edge| edge["source"] == "monitoring");
+    assert_eq!(scrapes.any(|edge| edge["port"] == 15020), merges == "true", "{output}");
 }
 
 /// Only the recording shows the call, with the identity that the client had before the annotation.
@@ -156,7 +146,7 @@ fn the_monitor_takes_a_recorded_call_to_pass_the_service(
     let output = case.json("violations --input-file flows.jsonl --dir monitored --backend istio");
     assert_eq!(items(&output["items"]).count(), usize::from(is_denied), "{output}");
     let (code, output) = case.run(
-        "promote sts/api -n shop --protect --dry-run --dir monitored --accept window,new-rules",
+        "promote sts/api -n shop --protect --dry-run --dir monitored --accept window,new-rules,monitor",
     );
     assert_eq!(code, i32::from(is_denied), "{output}");
 }
@@ -182,8 +172,6 @@ fn a_new_annotation_counts_for_the_next_pods(
     case.add_object(&case.environment.read("policy.yaml"));
     case.environment.write("policy.yaml", manifests.to_string());
     assert_eq!([case.map(""), case.draft("--fail-on breaks")], [right; 2]);
-    let output = case.json("derive -f policy.yaml --against objects.yaml");
-    assert_eq!(count_blocked(&output), usize::from(right == "fails"), "{output}");
 }
 
 #[rstest]
@@ -384,5 +372,5 @@ fn a_template_needs_the_control_plane_of_linkerd(#[case] ports: &str, #[case] ri
             "spec": {"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}}},
         }).to_string());
     }
-    assert_eq!([case.check(), case.map(""), case.draft(""), case.against()], [right; 4]);
+    assert_eq!([case.check(), case.map(""), case.draft("")], [right; 3]);
 }

@@ -212,7 +212,9 @@ fn a_change_that_empties_a_peer_fails_and_is_listed(
     let mut lines = changes(&serde_json::from_str(&run.stdout).unwrap());
     lines.retain(|line| line.starts_with('-'));
     assert_eq!(lines, if is_emptied { vec![lost] } else { vec![] }, "{run}");
-    assert_eq!(run.code, i32::from(is_emptied), "{run}");
+    // The values of a chart that is not rendered cannot be judged.
+    let code = if successor.contains("HelmRelease") { 3 } else { i32::from(is_emptied) };
+    assert_eq!(run.code, code, "{run}");
 }
 
 #[test]

@@ -46,7 +46,7 @@ fn only_the_faulty_policy_has_a_finding(
 #[case("pr-new-client", "audit -f base.yaml --base head.yaml --fail-on high", 0)]
 #[case("helm-release", "audit -f app.yaml --fail-on medium", 0)]
 #[case("operator-labels", "audit -f app.yaml --fail-on medium", 0)]
-#[case("variable-cidr", "audit -f shop -f sync.yaml --fail-on medium", 0)]
+#[case("variable-cidr", "audit -f shop -f sync.yaml --fail-on medium", 3)]
 #[case(
     "operator-labels",
     "check -f app.yaml --from shop/deployment/api --to shop/cluster/pg:5432",

@@ -63,7 +63,7 @@ pub(super) fn summary(run: &Run) -> String {
 #[case("chart-folder", "2", "kubectl netenf audit -f . --render")]
 #[case("kustomize-unlisted", "0, bank 0/1", "1 file that no kustomization lists: ./deny.yaml")]
 #[case("values-file", "0, shop 1/3", "1 file without Kubernetes objects: ./values.yaml")]
-#[case("variable-cidr", "0, shop 0/1", "not checked: policies with variables")]
+#[case("variable-cidr", "3, shop 0/1", "shop/game has a variable")]
 fn reported_cases_have_the_right_result(
     #[case] name: &str,
     #[case] expected: &str,
@@ -224,7 +224,7 @@ fn other_commands_need_one_environment() {
 #[case::deleted(
     "old/web.yaml WEB\n old/deny.yaml DENY\n new/web.yaml WEB",
     "audit -f repo/new --base repo/old",
-    "open ingress go from 0 to 1"
+    "opens the ingress of default/deployment/web"
 )]
 #[case::not_deployed(
     "a.yaml {ARGO, metadata: {name: a}, spec: {source: {path: a}}}\n a/web.yaml WEB\n p/deny.yaml DENY",
@@ -234,7 +234,7 @@ fn other_commands_need_one_environment() {
 #[case::derived(
     "a.yaml {FLUX, metadata: {name: a}, spec: {path: a}}\n a/web.yaml WEB",
     "derive -f repo --render --enforcer calico",
-    "name: default-deny"
+    "name: application-"
 )]
 fn the_output_has_what_matters(#[case] files: &str, #[case] command: &str, #[case] text: &str) {
     let output = repository(files).run_ok(command);

@@ -10,7 +10,8 @@ use super::{documents, protected, with_names, with_strange_texts, write_policy};
 use crate::environment::Environment;
 
 const TEMPLATE: &str = "notes/templates/network-policies.yaml";
-const DERIVE: &str = "derive --enforcer calico --cluster-state platform.yaml";
+const DERIVE: &str =
+    "derive --enforcer calico --scope workload --accept uncovered --cluster-state platform.yaml";
 
 fn helm(environment: &Environment, words: &str) -> String {
     let mut command = Command::new(peer_program("helm"));
@@ -51,8 +52,10 @@ fn another_release_gets_exactly_its_declared_connections() {
     helm(&environment, "lint --strict notes");
 
     environment.write("prod.yaml", helm(&environment, "template prod notes -n live"));
-    let run = environment.run(&format!("{DERIVE} -n live -f prod.yaml --against prod.yaml"));
-    assert_eq!((run.code, run.stdout.as_str()), (0, ""), "{run}");
+    let audit =
+        environment.run_ok("audit -n live -f prod.yaml --cluster-state platform.yaml --all");
+    assert!(!audit.contains("denied-connection"), "{audit}");
+    assert!(!audit.contains("undeclared-rule"), "{audit}");
 }
 
 #[test]
@@ -121,7 +124,8 @@ fn a_principal_follows_the_release() {
         "istio": {"selector": {"matchLabels": {"release": "shop"}}, "rules": [{"from": [{"source": {"principals": principals}}]}]},
     });
     write_policy(&environment, "statefulset-shop-db-ingress", spec, &json!([]));
-    environment.run_ok("export --form helm --release shop --output-dir notes --dir own");
+    environment
+        .run_ok("export --form helm --release shop --output-dir notes --accept dns --dir own");
 
     let rule = |principal: &str| json!({"from": [{"source": {"principals": [principal]}}]});
     assert_eq!(
@@ -139,7 +143,8 @@ fn a_principal_follows_the_release() {
 fn names_and_reasons_stay_text() {
     let environment = with_empty_chart(Environment::new());
     with_strange_texts(&environment);
-    environment.run_ok("export --form helm --release shop --output-dir notes --dir own");
+    environment
+        .run_ok("export --form helm --release shop --output-dir notes --accept dns --dir own");
 
     insta::assert_snapshot!(helm(&environment, "template 123 notes -n live"));
 }
@@ -149,14 +154,15 @@ fn names_and_reasons_stay_text() {
 fn a_copy_keeps_the_annotation_for_node_agents() {
     let environment = with_empty_chart(Environment::new());
     with_names(&environment);
-    environment.run_ok("export --form helm --release shop --output-dir notes --dir own");
+    environment
+        .run_ok("export --form helm --release shop --output-dir notes --accept dns --dir own");
 
     let rules = |objects: Vec<Value>| -> Vec<Value> {
         let path = "/metadata/annotations/networkenforcer.kubewarden.io~1extended-rules";
         let texts = objects.iter().filter_map(|object| object.pointer(path)?.as_str());
         texts.map(|text| serde_json::from_str(text).unwrap()).collect()
     };
-    let native = rules(documents(&environment.run_ok("export --dir own")));
+    let native = rules(documents(&environment.run_ok("export --form native --dir own")));
     assert_eq!(rules(rendered(&environment, "")), [native[0].clone(), native[0].clone()]);
 }
 
@@ -165,14 +171,17 @@ fn only_its_own_unedited_template_is_replaced() {
     let environment = Environment::with_testdata("forms");
     with_strange_texts(&environment);
     environment.write("notes/values.yaml", "networkPolicy: {enabled: false}");
-    let export = "export --form helm --release shop --output-dir notes --dir own";
-    let mut expected = environment.files("notes");
+    let export = "export --form helm --release shop --output-dir notes --accept dns --dir own";
 
     let run = environment.run(export);
     assert!(
-        run.stderr.contains("warning: values.yaml sets networkPolicy.enabled to false"),
+        run.code == 1 && run.stderr.contains("values.yaml sets networkPolicy.enabled to false"),
         "{run}"
     );
+
+    environment.write("notes/values.yaml", "networkPolicy: {enabled: true}");
+    let mut expected = environment.files("notes");
+    environment.run_ok(export);
     let template = environment.read(TEMPLATE);
     environment.run_ok(&export.replace("notes", "notes/templates"));
     expected.insert("templates/network-policies.yaml".to_owned(), template.clone().into());
@@ -188,8 +197,9 @@ fn only_its_own_unedited_template_is_replaced() {
 #[test]
 fn a_policy_of_another_namespace_is_named_and_nothing_is_written() {
     let environment = with_empty_chart(Environment::with_proposals());
+    environment.block_undecided("--all -A --dir policies");
     let run =
-        environment.run("export --assume-protect --form helm --output-dir notes --dir policies");
+        environment.run("export --accept future-targets --assume-protect --form helm --output-dir notes --dir policies");
 
     assert_eq!(run.code, 1);
     insta::assert_snapshot!(run.stderr[run.stderr.find("error:").unwrap()..], @r"

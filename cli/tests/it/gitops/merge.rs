@@ -95,8 +95,8 @@ fn a_released_state_migrates_whole(#[values("8909e62", "42a0bf9a", "02cbc483")] 
     // An interrupted migration leaves such a part.
     environment.write("policies/.netenf/learned/left.jsonl", r#"{"totals":{"received":7}}"#);
     assert_eq!(views(), before);
-    for verb in ["demote --suspend", "promote --resume"] {
-        environment.run_ok(&format!("{verb} --all -A --dir policies"));
+    for verb in ["promote", "demote --to proposal"] {
+        environment.run_ok(&format!("{verb} statefulset/prometheus -n monitoring --dir policies"));
     }
     assert!(environment.read("policies/.netenf/learned.json").contains("\"version\": 2"));
     assert_eq!(views(), before);

@@ -23,13 +23,13 @@ fn what_does_not_fit_is_named() {
     expect(environment, &format!("{EXPORT} {NAMESPACES} {LABELS}"), 0, "10.20.0.9/32 stays");
     expect(
         environment,
-        "export --dir policies --portable",
+        "export --form native --dir policies --portable",
         0,
         "does not show the DNS of the target",
     );
     expect(
         environment,
-        "export --dir policies --map-label stagng=prod",
+        "export --form native --dir policies --map-label stagng=prod",
         0,
         "no exported policy has stagng",
     );
@@ -69,8 +69,9 @@ fn mapped_policies_work_in_the_target(
 #[ignore = "needs kubectl; `make test-all` runs it"]
 fn portable_policies_survive_the_namespace_of_kustomize() {
     let environment = &protected();
-    environment
-        .run_ok(&format!("export --dir policies -n shop-staging {LABELS} --output-dir base"));
+    environment.run_ok(&format!(
+        "export --form native --dir policies -n shop-staging {LABELS} --output-dir base"
+    ));
     environment.write("prod/kustomization.yaml", "{namespace: shop-prod, resources: [../base]}");
     let kubectl = netenf_testkit::binary::peer_program("kubectl");
     environment.write(
@@ -95,7 +96,7 @@ fn portable_policies_survive_the_namespace_of_kustomize() {
 fn the_preflight_runs_again_for_policies_that_protect() {
     let environment = &protected();
     let before = environment.files("policies");
-    expect(environment, &format!("{PROTECT} --all -A {STAGING} --recheck"), 0, "PREFLIGHT");
+    expect(environment, &format!("{PROTECT} --all -A {STAGING}"), 0, "nothing to change");
     edit(environment, "staging.yaml", "172.16.0.2", "172.17.0.2");
     expect(environment, &format!("{PROTECT} --all -A {STAGING} --dry-run"), 1, "172.17.0.2/32");
     assert_eq!(environment.files("policies"), before);
@@ -105,14 +106,14 @@ fn the_preflight_runs_again_for_policies_that_protect() {
 fn a_derived_change_shows_its_other_end_and_its_default_deny() {
     let (environment, old) = (&protected(), protected());
     environment
-        .run("derive -f staging-next.yaml --namespaces shop-staging,pay-staging --dir policies");
+        .run("derive -f staging-next.yaml --scope workload --accept uncovered --namespaces shop-staging,pay-staging --dir policies");
     expect(
         environment,
         &format!("diff -A --dir policies --base {}", old.path("policies").display()),
         1,
         "default-deny.networkpolicy.yaml is new",
     );
-    expect(environment, "export -A --dir policies", 0, "default-deny.networkpolicy.yaml");
+    expect(environment, "export -A --dir policies", 1, "allow c0144c215");
     let id = |name: &str| {
         environment.run_ok(&format!("get {name} --dir policies -o jsonpath={{..uncovered[0].id}}"))
     };
@@ -149,5 +150,10 @@ fn manifests_without_a_namespace_are_checked_in_the_new_one(
     environment.write("rendered.yaml", rendered(release));
 
     let flags = "--map-namespace shop-staging=shop-prod -f rendered.yaml";
-    expect(environment, &format!("export --dir policies {selection} {flags}"), code, part);
+    expect(
+        environment,
+        &format!("export --form native --dir policies {selection} {flags}"),
+        code,
+        part,
+    );
 }

@@ -25,10 +25,10 @@ fn an_unused_rule_is_found_and_removed_at_both_ends() {
     expect(environment, PRUNE, 0, "has no rule left");
     assert_eq!(has_rule(environment), [false; 2]);
     expect(environment, &format!("audit {STAGING} --fail-on medium"), 0, "");
-    expect(environment, &format!("{PROTECT} --all -A {STAGING} --recheck"), 0, "");
+    expect(environment, &format!("{PROTECT} --all -A {STAGING}"), 0, "");
     expect(environment, "history deployment-api-egress --dir policies", 0, "prune");
     environment.run_ok("rollback deployment-api-egress --dir policies");
-    assert_eq!(has_rule(environment), [true, false]);
+    assert_eq!(has_rule(environment), [true; 2]);
 }
 
 #[test]
@@ -36,7 +36,9 @@ fn the_audit_finds_unused_rules_of_others() {
     let environment = &protected();
     environment.write(
         "theirs.yaml",
-        environment.run_ok("export --dir policies").replace("name: deployment-", "name: their-"),
+        environment
+            .run_ok("export --form native --dir policies")
+            .replace("name: deployment-", "name: their-"),
     );
     learn_days(environment, 0..40, "");
     let audit = environment.run_ok("audit --all -f staging.yaml -f theirs.yaml --input-file staging.jsonl --input-file days.jsonl");
@@ -90,7 +92,8 @@ fn a_reason_at_one_end_keeps_both(
 #[rstest]
 #[case("0 3 * * 0", "remove")]
 #[case("@daily", "remove")]
-#[case("0 3 1 * *", "keep  ")]
+#[case("0 3 1 * *", "remove")]
+#[case("0 3 1 */2 *", "keep  ")]
 #[case("0 3 * 1,7 *", "keep  ")]
 #[case("soon", "keep  ")]
 fn a_rule_stays_for_a_rare_job(#[case] schedule: &str, #[case] verdict: &str) {

@@ -72,7 +72,12 @@ fn explains_a_violation(browser: &mut Browser) {
     browser.click(".node", "web");
     assert_panel(
         browser,
-        &["shop/deployment/web", "egress monitored", "DNS and probes", "promote namespace/shop"],
+        &[
+            "shop/deployment/web",
+            "egress monitored",
+            "DNS and probes",
+            "promote namespace/shop --scope workload",
+        ],
     );
     browser.click("footer label", "would be denied");
     assert_eq!(browser.texts(".edge.would-deny"), [""; 0]);

@@ -12,9 +12,10 @@ fn monitored(flows: &str, state: &str, namespace: &str) -> (Environment, String)
     let environment = Environment::with_testdata("real/istio-ambient");
     environment
         .run_ok(&format!("learn --input-file {flows} --cluster-state {state} --dir policies"));
-    let run = environment.run(&format!("promote namespace/{namespace} --dir policies"));
+    let run =
+        environment.run(&format!("promote namespace/{namespace} --scope workload --dir policies"));
     assert_eq!(run.code, 0, "{run}");
-    (environment, run.stderr)
+    (environment, run.stdout)
 }
 
 #[test]
@@ -26,7 +27,7 @@ fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     let protect = format!("promote namespace/lab {PROTECT}");
     let run = environment.run(&protect);
     let restart = "rollout restart deployment/client deployment/worker statefulset/records -n lab";
-    assert!(run.code == 1 && run.stdout.contains(restart), "{run}");
+    assert!(run.code == 1 && run.stderr.contains(restart), "{run}");
 
     // The new pods start before the old ones end, and only then ztunnel logs the pool.
     let state = environment.read("pool-state.json");
@@ -60,7 +61,7 @@ fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     assert_eq!(rows.iter().map(|row| &row["ports"]).collect::<Vec<_>>(), [&json!("5432/TCP")]);
     run_printed(&environment, &rows[0]["allow"]);
     let run = environment.run(&protect);
-    assert!(run.code == 0 && !run.stderr.contains("to everyone"), "{run}");
+    assert!(run.code == 0 && !run.stdout.contains("to everyone"), "{run}");
 }
 
 #[rstest]
@@ -78,7 +79,9 @@ fn the_summary_names_rules_that_are_wider_than_their_connections(
     #[case] names: &str,
 ) {
     let (environment, messages) = monitored(flows, state, "clinic");
-    let later = environment.run(&format!("promote namespace/clinic {PROTECT}")).stderr;
+    environment.block_undecided("namespace/clinic --dir policies");
+    let accepted = "--accept restart,unattributed,unseen,secrets";
+    let later = environment.run_ok(&format!("promote namespace/clinic {PROTECT} {accepted}"));
     for text in [messages, later] {
         assert!(text.lines().any(|line| line.contains(cause) && line.contains(names)), "{text}");
     }
@@ -95,7 +98,7 @@ fn check_uses_the_remembered_objects() {
 #[test]
 fn probes_reach_a_new_workload_before_and_after_it_gets_policies() {
     let (environment, _) = monitored("node-flows.gz", "node-state.gz", "clinic");
-    let protect = format!("promote namespace/clinic {PROTECT}");
+    let protect = format!("promote namespace/clinic {PROTECT} --accept unattributed,secrets");
     for row in undecided(&environment, &protect) {
         run_printed(&environment, &row["ack"]);
     }
@@ -142,7 +145,7 @@ fn an_earlier_provider_leaves_no_questions_in_a_folder(
         }
     }
     changed.run_ok(&format!("learn --input-file {flows} --cluster-state {state} --dir policies"));
-    changed.run_ok("promote namespace/clinic --dir policies");
+    changed.run_ok("promote namespace/clinic --scope workload --dir policies");
 
     let (new, _) = monitored(flows, state, "clinic");
     let protect = format!("promote namespace/clinic {PROTECT}");

@@ -21,7 +21,7 @@ fn monitored_clinic() -> Environment {
     Environment::shared((), || {
         let environment = Environment::with_testdata("real/calico-clinic");
         environment.run_ok(&format!("learn --input-file flows.gz {CLINIC}"));
-        environment.run_ok(&format!("promote namespace/clinic {CLINIC}"));
+        environment.run_ok(&format!("promote namespace/clinic --scope workload {CLINIC}"));
         environment
     })
 }

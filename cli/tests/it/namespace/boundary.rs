@@ -42,7 +42,7 @@ fn protect(environment: &Environment, command: &str, answer: &str) {
 
 /// The exported policies, each as `KIND/NAME`.
 fn exported(environment: &Environment, namespace: &str) -> Vec<String> {
-    let text = environment.run_ok(&format!("export -n {namespace} --dir policies"));
+    let text = environment.run_ok(&format!("export --form native -n {namespace} --dir policies"));
     let objects: Vec<Value> = serde_saphyr::from_multiple(&text).unwrap();
     let name = |object: &Value| {
         let [kind, name] = [&object["kind"], &object["metadata"]["name"]].map(Value::as_str);
@@ -256,13 +256,12 @@ fn one_command_goes_back_to_the_boundary() {
 fn a_database_is_protected_inside_the_boundary_and_returns_to_it() {
     let environment = protected();
     let database = "statefulset/db -n shop --direction ingress --dir policies";
-    environment.run_ok(&format!("promote {database} --protect --deny-uncovered=all {ANYWAY}"));
+    environment.run_ok(&format!(
+        "promote {database} --protect --accept monitor,unseen --deny-uncovered=all {ANYWAY}"
+    ));
     assert!(works(&environment, "deployment/api", "statefulset/db:5432"));
     assert!(!works(&environment, "deployment/cache", "statefulset/db:5432"));
     assert!(works(&environment, "statefulset/db", "deployment/cache:22"));
-
-    let closing = environment.run(&format!("promote {database} --protect --default-deny"));
-    assert!(closing.code == 1 && closing.stderr.contains("it has a boundary"), "{closing}");
 
     environment.run_ok(&format!("demote {database}"));
     assert!(works(&environment, "deployment/cache", "statefulset/db:5432"));
@@ -283,9 +282,9 @@ fn egress_is_added_later_with_outside_servers_for_one_workload() {
 }
 
 #[rstest]
-#[case::one_client(json!([{"podSelector": {"matchLabels": {"app": "api"}}}]), 1)]
-#[case::every_pod(json!([{"namespaceSelector": {}}]), 0)]
-fn a_boundary_opens_no_workload_that_others_have_closed(#[case] peers: Value, #[case] code: i32) {
+#[case::one_client(json!([{"podSelector": {"matchLabels": {"app": "api"}}}]), "shop/statefulset/db, for example for")]
+#[case::every_pod(json!([{"namespaceSelector": {}}]), "db-only allows everything from")]
+fn a_boundary_opens_no_workload_that_others_have_closed(#[case] peers: Value, #[case] cause: &str) {
     let environment = Environment::of_demo();
     let spec = json!({"podSelector": {"matchLabels": {"app": "db"}}, "ingress": [{"from": peers}]});
     let metadata = json!({"namespace": "shop", "name": "db-only"});
@@ -296,8 +295,7 @@ fn a_boundary_opens_no_workload_that_others_have_closed(#[case] peers: Value, #[
     run_printed(&environment, &undecided(&environment, PROTECT)[0]["ack"]);
 
     let run = environment.run(&format!("{PROTECT} --dry-run"));
-    assert_eq!(run.code, code, "{run}");
-    assert_eq!(run.stdout.contains("shop/statefulset/db, for example for"), code == 1, "{run}");
+    assert!(run.code == 1 && run.stderr.contains(cause), "{run}");
     environment.run_ok(&format!("{PROTECT} --accept open"));
 }
 
@@ -308,7 +306,6 @@ fn a_new_boundary_asks_about_what_the_deleted_one_kept_blocked() {
     run_printed(&environment, &undecided(&environment, PROTECT)[0]["ack"]);
 
     environment.run_ok("demote namespace/shop --dir policies");
-    assert_eq!(environment.run("demote namespace/shop --dir policies").code, 1);
     environment.run_ok("demote namespace/shop --to proposal --dir policies");
     assert!(!environment.run_ok(BOUNDARY).contains("partner"));
     let row = &undecided(&environment, PROTECT)[0];
@@ -375,7 +372,8 @@ fn files_for_git_follow_each_step() {
     environment.run_ok(BOUNDARY);
     protect(&environment, PROTECT, "ack");
     let files = || {
-        environment.run_ok("export namespace/shop --output-dir deploy --dir policies");
+        environment
+            .run_ok("export --form native namespace/shop --output-dir deploy --dir policies");
         environment.files("deploy").into_keys().collect::<Vec<_>>().join(" ")
     };
     assert!(files().contains("namespace-boundary-ingress"));
@@ -394,15 +392,19 @@ fn a_namespace_without_workloads_gets_a_boundary_from_manifests() {
     web["metadata"]["namespace"] = "blog".into();
     environment.write("blog.yaml", web.to_string());
 
-    let promote = "promote namespace/blog -f blog.yaml --dir policies";
+    let promote = "promote namespace/blog --cluster-state blog.yaml --dir policies";
     environment.run_ok(&format!("{promote} --scope namespace --direction ingress"));
-    environment.run_ok(&format!("{promote} --protect"));
+    environment.run_ok(&format!("{promote} --protect --accept source"));
     assert_eq!(exported(&environment, "blog"), ["NetworkPolicy/namespace-boundary-ingress"]);
 }
 
 #[rstest]
 #[case::single_workload("promote deployment/web -n shop --scope namespace", 2, "whole namespace")]
-#[case::other_verb("confirm namespace/shop --direction ingress", 2, "--all -n shop --direction")]
+#[case::other_verb(
+    "confirm namespace/shop --direction ingress",
+    2,
+    "--all -n NAMESPACE --direction"
+)]
 #[case::never_monitored("promote namespace/shop --scope namespace --protect", 1, "no boundary in")]
 #[case::dns("promote namespace/kube-system --scope namespace", 1, "depend on the DNS")]
 fn a_refusal_writes_nothing(#[case] command: &str, #[case] code: i32, #[case] cause: &str) {
@@ -436,7 +438,8 @@ fn a_real_mesh_gets_both_scopes() {
     assert!(is_allowed("partner/deployment/kiosk", "deployment/t-web:8080"));
     assert!(!is_allowed("partner/deployment/kiosk", "deployment/t-api:8080"));
 
-    let refusal = run(&format!("promote statefulset/t-db -n tix --protect {ANYWAY}"));
+    let refusal =
+        run(&format!("promote statefulset/t-db -n tix --protect --accept monitor,unseen {ANYWAY}"));
     assert!(refusal.code == 1 && refusal.stderr.contains("Istio cannot leave"), "{refusal}");
 
     run("promote namespace/tix --scope workload");

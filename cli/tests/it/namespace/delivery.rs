@@ -131,7 +131,7 @@ fn no_policy_is_left_out_beside_a_listed_default_deny() {
 fn an_export_gives_the_same_verdicts_after_kustomize(#[case] folder: &str, #[case] fields: &str) {
     let environment = protected();
     environment.write(&format!("{folder}/kustomization.yaml"), fields);
-    environment.run_ok("export -n shop --dir policies --output-dir network");
+    environment.run_ok("export --form native -n shop --dir policies --output-dir network");
     let mut kustomize = Command::new(peer_program("kubectl"));
     let rendered =
         environment.run_command(kustomize.arg("kustomize").arg(environment.path(folder)), b"");
@@ -155,7 +155,7 @@ fn an_export_avoids_match_labels_only_where_kustomize_adds_to_them(
 ) {
     let environment = protected();
     environment.write("prod/kustomization.yaml", fields);
-    environment.run_ok("export -n shop --dir policies --output-dir apps/network");
+    environment.run_ok("export --form native -n shop --dir policies --output-dir apps/network");
     let policy = environment.read("apps/network/shop.deployment-web-egress.networkpolicy.yaml");
     assert_eq!(policy.contains("k8s-app: kube-dns"), has_labels, "{policy}");
 }

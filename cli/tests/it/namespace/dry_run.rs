@@ -74,15 +74,15 @@ fn each_form_has_the_hooks_and_the_objects(#[values("helm3", "helm4")] helm: &st
 fn the_address_in_a_hidden_secret_is_named_as_unknown(#[values("helm3", "helm4")] helm: &str) {
     let environment = protected();
     let run = piped(&environment, PROTECT, &environment.read(&format!("{helm}/hide-secret.txt")));
-    assert!(run.stdout.contains("shop/job/migrate-"), "{run}");
-    assert!(run.stderr.contains("may be blocked: DATABASE_URL of deployment/search"), "{run}");
+    assert!(run.stderr.contains("shop/job/migrate-"), "{run}");
+    assert!(run.stderr.contains("- DATABASE_URL of deployment/search"), "{run}");
 }
 
 #[test]
 fn each_command_may_get_a_dry_run_of_its_own_and_stores_no_password() {
     let environment = protected();
     let run = piped(&environment, PROTECT, &environment.read("helm4/debug.txt"));
-    let (_, rest) = run.stdout.split_once("kubectl netenf allow ").unwrap();
+    let (_, rest) = run.stderr.split_once("kubectl netenf allow ").unwrap();
     let allow = format!("allow {}", rest.lines().next().unwrap().replace("-f -", ""));
 
     let answer = piped(&environment, &allow, &environment.read("helm4/upgrade.json"));
@@ -98,7 +98,10 @@ fn each_command_may_get_a_dry_run_of_its_own_and_stores_no_password() {
 }
 
 #[rstest]
-#[case("derive --enforcer calico --cluster-state state.yaml", "deployment-search-egress")]
+#[case(
+    "derive --enforcer calico --form proposal --cluster-state state.yaml",
+    "deployment-search-egress"
+)]
 #[case("audit --cluster-state state.yaml", "7 open")]
 #[case(
     "check --from shop/deploy/search --to shop/sts/db:5432 --cluster-state state.yaml",
@@ -207,7 +210,7 @@ fn only_the_nodes_and_owned_pods_of_kubernetes_make_a_snapshot(#[case] object: V
     let job = workload("Job", "migrate", &json!({"app": "migrate"}), &["db:5432"]);
     let run = piped(&environment, PROTECT, &format!("{job}\n---\n{object}\n"));
     assert_eq!(run.code, 1, "{run}");
-    assert!(run.stdout.contains("shop/job/migrate -> shop/statefulset/db"), "{run}");
+    assert!(run.stderr.contains("shop/job/migrate -> shop/statefulset/db"), "{run}");
 }
 
 #[rstest]

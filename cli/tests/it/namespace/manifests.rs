@@ -28,7 +28,8 @@ fn learned(network: &str) -> Environment {
 
 /// Gives each question the printed `answer`, and protects the shop. Returns the IDs of the questions.
 fn protect(environment: &Environment, answer: &str, flags: &str) -> Vec<Value> {
-    environment.run_ok(&format!("{MONITOR} {flags}"));
+    let scope = if flags.contains("--scope") { "" } else { "--scope workload" };
+    environment.run_ok(&format!("promote namespace/shop --dir policies {scope} {flags}"));
     let protect = format!("{PROTECT} {ANY_TIME} {flags}");
     let rows = undecided(environment, &protect);
     for row in &rows {
@@ -163,7 +164,7 @@ fn a_decision_in_a_manifest_can_be_changed() {
 fn a_hand_written_policy_at_the_other_end_is_changed_too() {
     let environment = learned("demo");
     environment.run_ok(&format!(
-        "promote sts/db -n shop --protect --deny-uncovered all --dir policies {TO_FILES}"
+        "promote sts/db -n shop --protect --accept monitor,unseen --deny-uncovered all --dir policies {TO_FILES}"
     ));
     let spec = "spec:\n  podSelector: {matchLabels: {app: web}}\n  policyTypes: [Egress]\n";
     environment.write("git/web.yaml", format!("apiVersion: networking.k8s.io/v1\nkind: NetworkPolicy\nmetadata: {{name: web, namespace: shop}}\n{spec}"));

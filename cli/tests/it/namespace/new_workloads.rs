@@ -68,7 +68,7 @@ fn monitoring_opens_it_and_says_so() {
     let environment = protected("");
     let run = environment.run(MONITOR);
     let warning = "open while they are monitored: shop/deployment/mailer, shop/deployment/other";
-    assert!(run.code == 0 && run.stderr.contains(warning), "{run}");
+    assert!(run.code == 0 && run.stdout.contains(warning), "{run}");
     assert!(works(&environment, "deploy/mailer", "203.0.113.9:443"));
     assert!(!is_allowed(&environment, "deploy/mailer", "203.0.113.9:443"));
 }
@@ -107,7 +107,7 @@ fn a_bare_pod_is_closed_and_named(#[values(json!({"run": "debug"}), json!({}))] 
         ],
     );
     let run = protect(&environment, "");
-    assert!(run.stderr.contains("allows them only DNS: shop/pod/debug\n"), "{run}");
+    assert!(run.stdout.contains("allows them only DNS: shop/pod/debug\n"), "{run}");
     assert!(!works(&environment, "pod/debug", "203.0.113.9:443"));
 }
 
@@ -119,7 +119,8 @@ fn going_back_opens_only_that_workload(
     add_objects(&environment, &[with_labels("twin", &json!({"app": "mailer", "team": "second"}))]);
     environment.run_ok("allow --from deploy/mailer --to sts/db:5432 -n shop --dir policies");
     environment.run_ok(&format!("demote deploy/mailer {flags} -n shop --dir policies"));
-    environment.write("native.yaml", environment.run_ok("export -n shop --dir policies"));
+    environment
+        .write("native.yaml", environment.run_ok("export --form native -n shop --dir policies"));
     for (name, is_open) in [("mailer", true), ("twin", false), ("other", false)] {
         assert_eq!(
             works(&environment, &format!("deploy/{name}"), "203.0.113.9:443"),
@@ -180,7 +181,7 @@ fn the_printed_deletions_begin_with_the_default_deny(#[values("native", "wnp")] 
 #[test]
 fn the_default_deny_is_applied_before_the_policies_of_a_workload_are_deleted() {
     let environment = protected("");
-    let export = "export -n shop --output-dir deploy --dir policies";
+    let export = "export --form native -n shop --output-dir deploy --dir policies";
     environment.run_ok(export);
     environment.run_ok("demote deployment/web --to monitor -n shop --dir policies");
 
@@ -197,20 +198,20 @@ const FIRST_CONNECTIONS: &str = "first connections can pass or fail whatever the
 #[case("k3s", 1)]
 #[case("calico", 0)]
 #[case("node", 0)]
-fn a_plugin_that_loads_rules_late_is_a_warning_and_stops_nothing(
+fn a_plugin_that_loads_rules_late_is_named_and_stops_nothing(
     #[case] plugin: &str,
-    #[case] warnings: usize,
+    #[case] mentions: usize,
 ) {
     let environment = monitored();
     let flags = format!("--cluster-state state.yaml --enforcer {plugin}");
     let run = protect(&environment, &flags);
-    assert_eq!(run.stderr.matches(FIRST_CONNECTIONS).count(), warnings, "{run}");
+    assert_eq!(run.stdout.matches(FIRST_CONNECTIONS).count(), mentions, "{run}");
 
-    for (kind, expected) in [("Job", warnings), ("Deployment", 0)] {
+    for (kind, expected) in [("Job", mentions), ("Deployment", 0)] {
         let name = kind.to_lowercase();
         environment
             .write("next.yaml", workload(kind, &name, &json!({"app": name}), &[]).to_string());
         let run = protect(&environment, &format!("{flags} -f next.yaml"));
-        assert_eq!(run.stderr.matches(FIRST_CONNECTIONS).count(), expected, "{run}");
+        assert_eq!(run.stdout.matches(FIRST_CONNECTIONS).count(), expected, "{run}");
     }
 }

@@ -40,7 +40,7 @@ fn protected(scope: &str) -> Environment {
         let environment = Environment::of_demo();
         set_namespaces(&environment, &[("partner", "preview", &["billing"])]);
         environment.run_ok(LEARN);
-        environment.run_ok(&format!("{MONITOR} {scope}"));
+        environment.run_ok(&MONITOR.replace(WORKLOADS, scope));
         for row in undecided(&environment, PROTECT) {
             run_printed(&environment, &row["ack"]);
         }

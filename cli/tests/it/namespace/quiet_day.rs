@@ -52,23 +52,20 @@ fn guesses_are_questions_and_ports_without_a_client_are_one_line() {
             "shop/statefulset/alertmanager shop/statefulset/alertmanager 9094/TCP",
         ]
     );
-    let run = environment.run(PROTECT);
-    let line = run.stderr.lines().find(|line| line.contains("no rule for a client")).unwrap();
+    let run = environment.run(MONITOR);
+    let line = run.stdout.lines().find(|line| line.contains("no rule for a client")).unwrap();
     assert!(line.contains("api 8081/TCP"), "{run}");
     assert!(!line.contains("8080"), "{run}");
-    assert!(line.contains("alertmanager 9093/TCP"), "a guess hides no warning: {run}");
+    assert!(line.contains("alertmanager 9093/TCP"), "a guess hides no port: {run}");
 }
 
 #[test]
 fn a_scraper_is_offered_one_rule_and_the_targets_still_decide() {
     let environment = with_idle_workloads();
     let run = environment.run(PROTECT);
-    let offer = run
-        .stderr
-        .lines()
-        .find_map(|line| line.strip_prefix("hint: to add it, run kubectl netenf "));
-    assert!(run.stderr.contains("every TCP port of every pod"), "{run}");
-    environment.run_ok(offer.unwrap());
+    let (_, offer) =
+        run.stderr.split_once("every TCP port of every pod, run kubectl netenf ").unwrap();
+    environment.run_ok(offer.split_once(';').unwrap().0);
     assert!(!protect(&environment, "").stderr.contains("--future-targets"));
     for (server, expected) in [
         ("monitoring/sts/prometheus:9100", true),

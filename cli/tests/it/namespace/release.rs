@@ -114,7 +114,7 @@ fn a_release_changes_no_mode_and_asks_about_no_other_workload() {
     let files = environment.files("policies");
     let run = prepare(&environment);
     assert!(
-        run.stderr.ends_with(NOTHING_NEW) && run.stderr.contains("block nothing: deployment-web"),
+        run.stderr.ends_with(NOTHING_NEW) && run.stdout.contains("block nothing: deployment-web"),
         "{run}"
     );
     assert_eq!(environment.files("policies"), files);
@@ -185,10 +185,10 @@ fn a_chart_that_is_rendered_for_another_namespace_is_refused() {
 #[test]
 fn its_advice_completes_an_interrupted_promotion() {
     let environment = before(&api("api", "api", 8080));
-    let file = environment.path("policies/shop/new-workloads-ingress.policy.yaml");
-    std::fs::remove_file(&file).unwrap();
+    let file = "policies/shop/new-workloads-ingress.policy.yaml";
+    environment.write(file, environment.read(file).replace("mode: protect", "mode: monitor"));
     environment.run_ok(&advised(&prepare(&environment), "promote"));
-    assert!(file.exists());
+    assert!(environment.read(file).contains("mode: protect"));
 }
 
 #[test]

@@ -30,7 +30,7 @@ fn protected(deployed: &[Value]) -> Environment {
         environment
             .run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
         environment.run_ok(MONITOR);
-        super::protect(&environment, "");
+        super::protect(&environment, "--accept open");
         environment
     })
 }
@@ -130,7 +130,7 @@ fn further_replicas_are_asked_about_the_port_of_clients(
     let environment = protected(&deployed);
     let run = check(&environment, &release);
     assert_eq!(run.code, 1, "{run}");
-    assert!(run.stdout.contains(cause), "{run}");
+    assert!(run.stderr.contains(cause), "{run}");
     assert_eq!(questions(&environment), ["statefulset/queue statefulset/queue 6379/TCP"]);
 
     follow(&environment, &run, "to allow all of them: ");
@@ -167,8 +167,8 @@ fn further_replicas_without_a_port_are_named() {
     set["spec"]["replicas"] = json!(3);
 
     let run = check(&environment, &[set]);
-    assert_eq!(run.code, 0, "{run}");
-    assert!(run.stderr.contains("not checked: shop/statefulset/ring"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("- shop/statefulset/ring"), "{run}");
     assert!(!run.stderr.contains(NOTHING_NEW), "{run}");
 }
 
@@ -260,7 +260,8 @@ fn the_pods_of_each_known_operator_get_policies() {
         assert!(!run.stderr.contains(NOTHING_NEW), "{kind}: {run}");
         if run.code == 1 {
             follow(&environment, &run, "to allow all of them: ");
-            run = environment.run(CHECK);
+            // Of a range of ports, only the first is checked.
+            run = environment.run(&format!("{CHECK} --accept unknown"));
         }
         assert_eq!(run.code, 0, "{kind}: {run}");
 
@@ -321,14 +322,13 @@ fn a_new_unknown_resource_stops_the_check_once(#[case] added: Value) {
 
     let run = check(&environment, &[added, idle]);
     assert_eq!(run.code, 1, "{run}");
-    assert!(run.stdout.contains(&name), "{run}");
+    assert!(run.stderr.contains(&name), "{run}");
     assert_eq!(environment.files("policies"), files);
     assert_eq!(report(&environment)["notJudged"][0]["object"], name);
 
     follow(&environment, &run, "for these kinds: ");
     let again = environment.run(CHECK);
     assert_eq!(again.code, 0, "{again}");
-    assert!(again.stderr.contains(&format!("not checked: {name}")), "{again}");
     assert!(!again.stderr.contains(NOTHING_NEW), "{again}");
     assert_eq!(report(&environment)["notJudged"][0]["accept"], Value::Null);
 }
@@ -381,9 +381,9 @@ fn a_resource_that_adds_no_pods_needs_nothing(#[case] deployed: Vec<Value>, #[ca
 fn an_unknown_resource_is_named_until_its_deployed_version_is_read() {
     let environment = protected(&[owned_by_mysql()]);
     let run = check(&environment, &[mysql()]);
-    assert_eq!(run.code, 0, "{run}");
-    let warning = "not checked: shop/innodbcluster/mysql: the deployed version was not read";
-    assert!(run.stderr.contains(warning), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    let cause = "- shop/innodbcluster/mysql: the deployed version was not read";
+    assert!(run.stderr.contains(cause), "{run}");
     assert!(!run.stderr.contains(NOTHING_NEW), "{run}");
 
     add_objects(&environment, &[mysql()]);
@@ -392,11 +392,12 @@ fn an_unknown_resource_is_named_until_its_deployed_version_is_read() {
 }
 
 #[test]
-fn a_changed_unknown_resource_is_named_and_stops_nothing() {
-    let run = check(&protected(&[connector("sink", 1)]), &[connector("sink", 3)]);
-    assert_eq!(run.code, 0, "{run}");
-    assert!(run.stderr.contains("not checked: shop/kafkaconnect/sink"), "{run}");
-    assert!(!run.stderr.contains(NOTHING_NEW), "{run}");
+fn a_changed_unknown_resource_stops_the_check() {
+    let environment = protected(&[connector("sink", 1)]);
+    let run = check(&environment, &[connector("sink", 3)]);
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("- shop/kafkaconnect/sink"), "{run}");
+    environment.run_ok(&format!("{CHECK} --accept unknown"));
 }
 
 /// A NetworkPolicy for the pods with this label `app`, with one rule for the direction `field`.
@@ -443,12 +444,12 @@ fn it_says_what_a_policy_of_the_chart_opens(
 ) {
     let environment = protected(&deployed);
     let run = check(&environment, &release);
-    assert_eq!(run.code, 0, "{run}");
+    assert_eq!(run.code, 1, "{run}");
     assert!(run.stderr.contains(opened), "{run}");
-    assert!(run.stderr.contains("except for the warnings above"), "{run}");
 
     let report = report(&environment);
     assert!(report["opened"][0]["policy"].to_string().contains("shop/of-chart"), "{report:#}");
+    environment.run_ok(&format!("{CHECK} --accept open"));
 }
 
 #[rstest]

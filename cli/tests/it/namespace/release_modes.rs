@@ -60,7 +60,7 @@ fn a_release_undoes_no_demotion(
     assert_eq!(after, before);
     let expected = if demotion.starts_with("namespace") { "monitor" } else { "protect" };
     assert_eq!(new, Some(json!(expected)));
-    assert!(run.stderr.contains("deployment/web") || run.stderr.contains("block nothing"), "{run}");
+    assert!(run.stdout.contains("deployment/web") || run.stdout.contains("block nothing"), "{run}");
 }
 
 #[test]
@@ -70,8 +70,8 @@ fn a_release_adds_no_default_deny_and_prints_the_command_that_does() {
 
     let run = release(&environment, &[deployment("idle", &[])]);
 
-    assert!(!modes(&environment).contains_key("new-workloads-ingress"), "{run}");
-    let (_, advice) = run.stderr.split_once("run kubectl netenf ").expect(&run.stderr);
+    assert_eq!(modes(&environment)["new-workloads-ingress"], "monitor", "{run}");
+    let (_, advice) = run.stdout.split_once("run kubectl netenf ").expect(&run.stdout);
     environment.run_ok(advice.lines().next().unwrap());
     assert_eq!(modes(&environment)["new-workloads-ingress"], "protect");
 }
@@ -88,7 +88,7 @@ fn another_workload_neither_stops_a_release_nor_is_cut(#[values(false, true)] is
     let run = release(&environment, &[deployment("idle", &[])]);
 
     assert_eq!(run.code, 0, "{run}");
-    assert!(run.stderr.contains("stats"), "{run}");
+    assert!(run.stdout.contains("stats"), "{run}");
     assert!(works(&environment, "deploy/stats", "203.0.113.9:443"));
     assert_eq!(modes(&environment)["deployment-idle-egress"], "protect");
 }
@@ -106,7 +106,7 @@ fn a_new_policy_never_selects_an_open_workload_outside_the_release() {
 }
 
 #[test]
-fn the_first_protection_lays_manifests_over_the_known_objects() {
+fn a_release_in_monitor_mode_lays_manifests_over_the_known_objects() {
     let environment = monitored();
     for row in undecided(&environment, PROTECT) {
         run_printed(&environment, &row["ack"]);
@@ -115,8 +115,7 @@ fn the_first_protection_lays_manifests_over_the_known_objects() {
 
     let run = release(&environment, &[deployment("idle", &[])]);
 
-    assert_eq!(run.code, 1, "{run}");
-    assert!(run.stderr.contains("deployment-ledger-egress"), "{run}");
+    assert!(run.stdout.contains("are open: shop/deployment/ledger"), "{run}");
     assert!(works(&environment, "deploy/ledger", "sts/db:5432"));
 }
 
@@ -129,7 +128,7 @@ fn a_workload_that_is_left_open_stays_visible_without_its_proposal() {
     let run = release(&environment, &[deployment("idle", &[])]);
 
     assert_eq!(state(&environment), "partly-protected");
-    assert!(run.stderr.contains("have no policy, and are open: shop/deployment/web"), "{run}");
+    assert!(run.stdout.contains("have no policy, and are open: shop/deployment/web"), "{run}");
 }
 
 #[test]
@@ -167,7 +166,7 @@ fn a_policy_of_the_chart_must_not_cut_what_ours_no_longer_keep_open(
     let run = environment.run(&format!("{PROTECT} -f next.yaml {flags}"));
 
     assert_eq!(run.code, code, "{run}");
-    assert_eq!(run.stderr.contains("would deny recorded connections"), demotion.is_some(), "{run}");
+    assert_eq!(run.stderr.contains("the manifests would deny"), code == 1, "{run}");
 }
 
 #[test]
@@ -179,8 +178,10 @@ fn a_second_check_still_names_a_new_port_without_a_client() {
 
     let second = release(&environment, &manifests);
 
-    assert!(second.stderr.contains("to everyone: shop/deployment/valkey 6380/TCP"), "{second}");
-    assert!(second.stderr.ends_with("except for the warnings above\n"), "{second}");
+    assert!(
+        second.code == 1 && second.stderr.contains("- shop/deployment/valkey 6380/TCP"),
+        "{second}"
+    );
 }
 
 #[rstest]

@@ -29,11 +29,10 @@ fn a_deleted_pod_is_no_outside_server() {
 }
 
 #[test]
-fn incomplete_policies_are_not_to_be_applied() {
+fn incomplete_policies_are_not_printed() {
     let environment = Environment::with_testdata("real/cilium-shop");
-    let run = environment.run("derive -f shop.yaml --scope application --enforcer cilium");
-    let (_, after) = run.stderr.split_once("incomplete: ").unwrap();
-    assert!(after.contains("next: ") && !after.contains("apply"), "{run}");
+    let run = environment.run("derive -f shop.yaml --direction egress --enforcer cilium");
+    assert_eq!((run.code, &*run.stdout), (1, ""), "{run}");
 }
 
 #[test]

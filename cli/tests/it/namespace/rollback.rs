@@ -23,7 +23,10 @@ fn allow(environment: &Environment, from: &str, to: &str) {
 
 /// How many rules of all policies have this port.
 fn count_rules(environment: &Environment, port: u16) -> usize {
-    environment.run_ok("export --dir policies").matches(&format!("port: {port}\n")).count()
+    environment
+        .run_ok("export --form native --dir policies")
+        .matches(&format!("port: {port}\n"))
+        .count()
 }
 
 #[rstest]
@@ -81,20 +84,20 @@ fn an_earlier_revision_undoes_each_allow_since_and_names_the_rules() {
     let environment = protected();
     let history = environment.run_ok(&format!("history deployment-web-egress {SHOP}"));
     let revision = history.lines().last().unwrap().split_whitespace().nth(1).unwrap();
-    let exported = environment.run_ok("export --dir policies");
+    let exported = environment.run_ok("export --form native --dir policies");
     allow(&environment, "deploy/web", "sts/db:7001");
     allow(&environment, "deploy/web", "deploy/api:7002");
 
     let run =
         environment.run(&format!("rollback deployment-web-egress --to-revision {revision} {SHOP}"));
 
-    assert_eq!(environment.run_ok("export --dir policies"), exported);
+    assert_eq!(environment.run_ok("export --form native --dir policies"), exported);
     insta::assert_snapshot!(run, @"
     exit 0
     ----- stdout -----
     policy shop/deployment-web-egress rolled back to revision 5
-    policy shop/deployment-api-ingress rolled back too, because the same allow changed it
-    policy shop/statefulset-db-ingress rolled back too, because the same allow changed it
+    policy shop/deployment-api-ingress rolled back too, because the same command changed it
+    policy shop/statefulset-db-ingress rolled back too, because the same command changed it
     ----- stderr -----
     rules removed from shop/deployment-web-egress: to shop/deployment/api on 7002/TCP, to shop/statefulset/db on 7001/TCP; that traffic is now denied, unless another rule allows it
     rules removed from shop/deployment-api-ingress: from shop/deployment/web on 7002/TCP; that traffic is now denied, unless another rule allows it

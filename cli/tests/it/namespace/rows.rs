@@ -44,14 +44,16 @@ fn the_diff_of_a_namespace_lists_connections() {
     for row in undecided(&environment, PROTECT) {
         run_printed(&environment, &row["ack"]);
     }
-    assert_eq!(environment.run_ok("diff namespace/shop --dir policies"), "");
+    let run = environment.run("diff namespace/shop --dir policies");
+    assert_eq!((run.code, run.stderr.as_str()), (0, "no differences\n"), "{run}");
 }
 
 #[test]
 fn accepting_a_connection_accepts_its_uncovered_items() {
     let environment = monitored();
     let ids = ["443/TCP", "9999/TCP"].map(|ports| id(&environment, ports)).join(",");
-    let protect = "promote deployment-web-egress -n shop --protect --dir policies";
+    let protect =
+        "promote deployment-web-egress -n shop --protect --accept monitor,unseen --dir policies";
     assert_eq!(environment.run(protect).code, 1);
     environment.run_ok(&format!("{protect} --deny-uncovered {ids}"));
 }
@@ -83,7 +85,7 @@ fn the_clients_of_a_node_port_are_one_question() {
         (1..=5).map(from).collect()
     });
     let id = id(&environment, "7000/TCP");
-    let output = environment.run(PROTECT).stdout;
+    let output = environment.run(PROTECT).stderr;
     assert!(output.contains("seen 5 times, from external/198.51.100.1, "), "{output}");
 
     let diff = environment.run("diff -n shop --dir policies").stdout;

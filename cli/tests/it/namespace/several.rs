@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::{Environment, NOW, run_printed, undecided};
 
-const MONITOR: &str = "promote namespaces -l tier=app --dir policies";
+const MONITOR: &str = "promote namespaces -l tier=app --scope workload --dir policies";
 const PROTECT: &str =
     "promote namespaces -l tier=app --protect --accept window,new-rules,dns --dir policies";
 
@@ -160,7 +160,7 @@ fn the_way_back_takes_several_namespaces() {
 
     run("demote namespace/team0 namespace/team1 --suspend");
     assert_eq!(status(&environment, "state"), ["open", "suspended", "suspended", "protected"]);
-    run("promote namespaces -l tier=app --resume");
+    run("promote namespaces -l tier=app --resume --accept dns");
     assert_eq!(status(&environment, "state"), ["open", "protected", "protected", "protected"]);
 
     // The namespace that only monitors does not become proposals.
@@ -178,27 +178,22 @@ fn the_namespace_of_netenf_is_neither_offered_nor_selected() {
     let environment = teams(2);
     assert_eq!(status(&environment, "next"), ["-", "monitor", "monitor"]);
 
-    let run = environment.run("promote namespaces -A --dir policies");
+    let run = environment.run("promote namespaces -A --scope workload --dir policies");
 
     assert!(run.stderr.contains("the cluster's DNS or netenf runs there: netenf"), "{run}");
     assert_eq!(status(&environment, "state"), ["open", "monitoring", "monitoring"]);
 }
 
 #[rstest]
-#[case::misspelled("promote ns/team0 ns/taem1", 1, "namespace/taem1: not ready: no workload")]
-#[case::misspelled_demotion("demote ns/team0 ns/taem1", 1, "namespace/taem1: failed: no policy")]
+#[case::misspelled("promote ns/team0 ns/taem1", 1, "namespace/taem1: no workload")]
+#[case::misspelled_demotion("demote ns/team0 ns/taem1", 1, "namespace/taem1: no policy")]
 #[case::no_match("promote namespaces -l tier=db", 1, "no selected namespace has a workload")]
 #[case::no_selector("demote namespaces", 2, "add -l SELECTOR or -A")]
 #[case::empty_selector("demote namespaces --selector=", 2, "")]
 #[case::selector_and_name("demote deploy/web -l tier=app", 2, "cannot be used with names")]
-#[case::with_workload("promote ns/team0 ns/team1 deploy/web", 2, "give it alone")]
+#[case::with_workload("promote ns/team0 ns/team1 deploy/web", 2, "name only namespaces")]
 #[case::release("promote ns/team0 ns/team1 --protect -f state.json", 2, "one namespace at a time")]
 #[case::direction("confirm ns/team0 ns/team1 --direction egress", 2, "does not take --direction")]
-#[case::released_form(
-    "promote --namespace-selector tier=app --cluster-state state.json",
-    0,
-    "use kubectl netenf promote namespaces -l tier=app --dir policies"
-)]
 fn says_what_is_wrong_with_a_selection(
     #[case] command: &str,
     #[case] code: i32,
@@ -238,7 +233,7 @@ fn three_commands_protect_the_six_namespaces_of_a_real_cluster() {
     environment.run_ok(&format!(
         "learn --input-file {replay}/flows.jsonl --cluster-state {replay}/state.yaml --dir policies"
     ));
-    environment.run_ok("promote namespaces -l tier --dir policies");
+    environment.run_ok("promote namespaces -l tier --scope workload --dir policies");
     let rows = undecided(&environment, protect);
     let ids: BTreeSet<_> = rows.iter().map(|row| row["id"].as_str()).collect();
     assert_eq!(ids.len(), rows.len());

@@ -70,7 +70,7 @@ fn the_preflight_and_a_release_report_only_what_opens_more(
     let release = environment.copy();
     add(&environment, &policy);
     let run = environment.run(&format!("{PROTECT} --dry-run"));
-    assert_eq!(run.stdout.contains("narrow or delete"), opens_more, "{run}");
+    assert_eq!(run.stderr.contains("narrow or delete"), opens_more, "{run}");
 
     protect(&release, "");
     add(&release, &policy);
@@ -109,7 +109,7 @@ fn derive_reports_only_what_opens_more(#[case] policy: String, #[case] opens_mor
     let web = workload("Deployment", "web", &json!({"app": "web"}), &[]);
     environment.write("shop.yaml", format!("---\n{web}\n---\n{policy}"));
 
-    let run = environment.run("derive -f shop.yaml --enforcer cilium -o json");
+    let run = environment.run("derive -f shop.yaml --enforcer cilium --scope workload -o json");
 
     assert_eq!(run.to_string().contains("whatever is derived"), opens_more, "{run}");
 }

@@ -37,7 +37,7 @@ fn write_rule(environment: &Environment, policy: &str, rule: &str) {
 
 /// The printed command that allows many connections.
 fn allow_all(run: &Run) -> Option<&str> {
-    let line = run.stdout.lines().find(|line| line.starts_with("  to allow "))?;
+    let line = run.stderr.lines().find(|line| line.starts_with("  to allow "))?;
     Some(line.split_once("kubectl netenf ")?.1)
 }
 
@@ -121,7 +121,7 @@ fn a_successor_gets_what_a_person_wrote_and_no_more(
     write_release(&environment, &behind_api(name));
 
     let run = environment.run(RELEASE);
-    environment.run_ok(allow_all(&run).expect(&run.stdout));
+    environment.run_ok(allow_all(&run).expect(&run.stderr));
     environment.run_ok(RELEASE);
 
     let works = |call: &str| {
@@ -188,7 +188,7 @@ fn an_allowed_drop_is_asked_about_as_a_guess_if_only_the_program_shows_the_renam
     let run = environment.run(RELEASE);
     assert_eq!(questions(&environment, RELEASE), ["store external/203.0.113.50 443/TCP?"]);
     assert!(
-        run.stdout.contains("if shop/deployment/store replaces shop/deployment/cache"),
+        run.stderr.contains("if shop/deployment/store replaces shop/deployment/cache"),
         "{run}"
     );
     assert_eq!(allow_all(&run), None);
@@ -231,7 +231,7 @@ pub(super) fn of_report(name: &str) -> Option<Environment> {
 
 /// Protects the namespace of a report, with every connection that is asked about.
 fn protect_report(environment: &Environment, namespace: &str, [flows, state]: [&str; 2]) {
-    let promote = format!("promote namespace/{namespace} --dir policies");
+    let promote = format!("promote namespace/{namespace} --scope workload --dir policies");
     let protect = format!("{promote} --protect --accept window,new-rules,restart");
     environment
         .run_ok(&format!("learn --input-file {flows} --cluster-state {state} --dir policies"));

@@ -36,8 +36,8 @@ fn a_namespace_goes_from_open_to_protected_as_by_its_commands() {
     change("z", "Undo the allow: done");
     change("X", "shop: suspended");
     change("p", "shop: protected");
-    let [reviewed, typed] =
-        [reviewed, typed].map(|environment| environment.run_ok("export --dir policies"));
+    let [reviewed, typed] = [reviewed, typed]
+        .map(|environment| environment.run_ok("export --form native --dir policies"));
     assert_eq!(reviewed, typed);
 }
 

@@ -34,15 +34,11 @@ fn the_guide_shows_a_real_run() {
     tmux.press_until("y", "Monitor the namespace: done");
     tmux.press("g");
     let connections =
-        await_all(&tmux, &["shop: ready", "proposals (1)", "policies (10)", TABLE_FOOTER]);
+        await_all(&tmux, &["shop: ready", "proposals (6)", "policies (1)", TABLE_FOOTER]);
 
-    tmux.press("j a");
+    tmux.press("a");
     let allow = await_all(&tmux, &["Confirm (y)", DIALOG_FOOTER]);
-    tmux.press_until("y", "2 undecided");
-    for (key, left) in [("a", "1 undecided"), ("b", "0 undecided")] {
-        tmux.press_until(key, "Confirm (y)");
-        tmux.press_until("y", left);
-    }
+    tmux.press_until("y", "0 undecided");
 
     tmux.press("p");
     let protect = await_all(&tmux, &["Confirm (y)", DIALOG_FOOTER]);

@@ -49,7 +49,7 @@ fn every_exit_restores_the_terminal_and_keeps_the_decisions() {
 #[ignore = "needs tmux; `make test-all` runs it"]
 fn blocking_all_connections_keeps_dns() {
     let environment = Environment::with_proposals();
-    environment.run_ok("promote namespace/shop --dir policies");
+    environment.run_ok("promote namespace/shop --scope workload --dir policies");
     let Some(tmux) = terminal(&environment, 150, 45) else { return };
     tmux.run(&format!("NETENF_TEST_NOW={NOW} netenf review namespace/shop --dir policies"));
     tmux.await_text("53/UDP");

@@ -22,7 +22,7 @@ fn each_connection_is_asked_once_and_the_release_leaves_no_question() {
     let run_ok = |line: &str| environment.run_ok(&format!("{line} -n clinic --dir out"));
     let protect = "promote namespace/clinic --protect --accept window,new-rules,restart";
     run_ok("learn --input-file learn.jsonl --cluster-state v1.json");
-    run_ok("promote namespace/clinic");
+    run_ok("promote namespace/clinic --scope workload");
 
     let asked = questions(&run(protect).stdout);
     let connections: Vec<_> = asked.iter().filter_map(|(_, text)| text.split(':').next()).collect();
@@ -63,7 +63,7 @@ fn the_node_port_needs_one_answer_for_both_networks(
     let Some(environment) = with_recordings() else { return };
     let run = |line: &str| -> Run { environment.run(&format!("{line} -n clinic --dir out")) };
     run("learn --input-file learn.jsonl --cluster-state v1.json");
-    run("promote namespace/clinic");
+    run("promote namespace/clinic --scope workload");
     let to_web = || {
         let asked = questions(&run("diff namespace/clinic").stdout).into_iter();
         asked.filter(|(_, text)| text.contains("clinic-web 8000")).collect::<Vec<_>>()

@@ -23,7 +23,7 @@ fn protected(db: Workload<'_>) -> Shop {
     let with_db = |db| clients().into_iter().chain([db]).collect::<Vec<_>>();
     let shop = Shop::new(&with_db(Workload::new("db", DB)), &[SERVICE]);
     shop.learn(&[passed(API, DB, 5432)]);
-    shop.run_ok("promote namespace/shop");
+    shop.run_ok("promote namespace/shop --scope workload");
     shop.run_ok(PROTECT);
     shop.set_objects(&with_db(db), &[SERVICE]);
     shop

@@ -16,7 +16,7 @@ fn monitored(settings: &[&str], others: &[&str], flows: &[Value]) -> Shop {
     let api = Workload { settings, ..Workload::new("api", API) };
     let shop = Shop::new(&[api, Workload::new("web", WEB)], others);
     shop.learn(&[&[passed(WEB, API, 8080)], flows].concat());
-    shop.run_ok("promote namespace/shop");
+    shop.run_ok("promote namespace/shop --scope workload");
     shop
 }
 

@@ -4,19 +4,20 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ipnet::IpNet;
-use netenf_api::{Backend, Provenance};
-use netenf_learn::{ClusterLookup as _, Timestamp, Workload};
+use netenf_api::{Backend, Provenance, WorkloadNetworkPolicy};
+use netenf_learn::{Timestamp, Workload};
 use netenf_objects::time::observation_time;
 use netenf_objects::{Index, OpenConnections};
-use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::peer::{address_blocks, hidden_network, is_added_for_network};
+use netenf_proposals::lifecycle::{Resource, has_time_limit};
 use netenf_proposals::text::{Advice, port_name};
 
-use super::cluster::warning;
+use super::cluster::finding;
+use super::pool::misses_pools;
 use super::selectors::target;
 use super::window::format_duration;
-use super::{Check, CheckName, CheckResult, Outage, failure};
-use crate::coverage::Coverage;
+use super::{Check, CheckName, CheckResult, Outage, Requirements, failure};
+use crate::coverage::{Coverage, RecordedInput};
 
 /// The agent's source of flows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -29,6 +30,19 @@ pub struct LiveSource {
     pub unlisted_nodes: Option<Vec<String>>,
     /// What it does not deliver now.
     pub outage: Outage,
+    /// The last of its records that the agent could not read.
+    pub unreadable: Option<UnreadableRecord>,
+}
+
+/// A record of the agent's source that may have been a flow.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct UnreadableRecord {
+    /// When it arrived.
+    pub time: jiff::Timestamp,
+    /// Its age in seconds.
+    pub age: i64,
+    /// What is wrong with it; empty after a restart of the agent.
+    pub reason: String,
 }
 
 /// The checks of `object` that find something. `source` is `None` for recordings.
@@ -38,13 +52,8 @@ pub fn find_blind_spots(
     coverage: &Coverage,
     source: Option<&LiveSource>,
 ) -> Vec<Check> {
-    // A pool that connected before the recording began sends no new flow. Only a source that lists
-    // the sockets on all nodes of the workload shows it.
-    let misses_open =
-        source.and_then(|source| source.unlisted_nodes.as_ref()).is_none_or(|unlisted| {
-            let nodes = target(object).map_or_default(|workload| index.nodes_of(&workload));
-            nodes.iter().any(|node| unlisted.iter().any(|name| **name == **node))
-        });
+    // A pool that connected before the recording began sends no new flow.
+    let misses_open = target(object).is_some_and(|workload| misses_pools(index, &workload, source));
     let lookups = old_lookups(index, object);
     let is_listed = |pods: &Check| {
         lookups
@@ -54,6 +63,8 @@ pub fn find_blind_spots(
     let pods = old_pods(index, object, coverage).filter(|pods| misses_open && !is_listed(pods));
     let checks = [
         source.and_then(silence),
+        source.and_then(|source| unreadable_record(source, object)),
+        unreadable_recordings(coverage),
         unwatched(coverage),
         lookups,
         pods,
@@ -64,21 +75,54 @@ pub fn find_blind_spots(
 
 /// Fails for objects that could not be read: they may declare connections, or deny them.
 pub fn check_unread(unread: &[String]) -> Option<Check> {
-    let check = warning(CheckName::Unread, "objects that could not be read", unread.to_vec())?;
+    let check = finding(CheckName::Unread, "objects that could not be read", unread.to_vec())?;
     let hint =
         Advice::from("correct them or save them again").or_accept(CheckName::Unread.as_str());
-    Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check })
+    Some(Check { hint: Some(hint), ..check })
+}
+
+fn unreadable_recordings(coverage: &Coverage) -> Option<Check> {
+    let details = coverage.unreadable.iter().filter_map(RecordedInput::describe_problem).collect();
+    let check =
+        finding(CheckName::Source, "recordings with flows that could not be read", details)?;
+    let hint = Advice::from(
+        "correct each recording and learn it again under the same name, or start over with learn --fresh",
+    );
+    let hint = hint.or_accept(CheckName::Source.as_str());
+    Some(Check { hint: Some(hint), ..check })
+}
+
+/// Fails until the source was readable for the default window. A trial depends only on its own time.
+fn unreadable_record(source: &LiveSource, object: &Resource) -> Option<Check> {
+    let window = Requirements::default().min_window;
+    let record = source.unreadable.as_ref().filter(|record| record.age < window)?;
+    let on_trial = object.as_policy().filter(|_| has_time_limit(object));
+    let start_of_trial = on_trial.and_then(WorkloadNetworkPolicy::in_force_since);
+    if start_of_trial.is_some_and(|start| record.time < start.0) {
+        return None;
+    }
+
+    let message = format!("the agent could not read flows of its source, last at {}", record.time);
+    let hint = Advice::from(format!(
+        "see why with kubectl describe flowsource -A; the check passes {} after the last such flow",
+        format_duration(window)
+    ));
+    let mut check = failure(CheckName::Source, message, hint.or_accept(CheckName::Source.as_str()));
+    if !record.reason.is_empty() {
+        check.details.push(record.reason.clone());
+    }
+    Some(check)
 }
 
 fn unwatched(coverage: &Coverage) -> Option<Check> {
     let details = coverage.unwatched.iter().map(ToString::to_string).collect();
-    let check = warning(
+    let check = finding(
         CheckName::Source,
         "parts of the workload's traffic that were not watched",
         details,
     )?;
     let hint = "learn their flows too, or accept with --accept source";
-    Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
+    Some(Check { hint: Some(hint.into()), ..check })
 }
 
 fn silence(source: &LiveSource) -> Option<Check> {
@@ -139,7 +183,7 @@ fn old_lookups(index: &Index, object: &Resource) -> Option<Check> {
 
 fn restart(workload: &Workload, message: &str, pods: &[Arc<str>]) -> Option<Check> {
     let check =
-        warning(CheckName::Restart, message, pods.iter().map(ToString::to_string).collect())?;
+        finding(CheckName::Restart, message, pods.iter().map(ToString::to_string).collect())?;
     Some(Check { hint: Some(restart_hint(std::slice::from_ref(workload))), ..check })
 }
 
@@ -197,7 +241,7 @@ fn hidden_addresses(index: &Index, object: &Resource) -> Option<Check> {
         .filter(|rule| networks.iter().any(|network| is_added_for_network(rule, network)));
     let written: Vec<IpNet> =
         rules.clone().next().and_then(|_| object.translate())?.0.blocks().collect();
-    let (mut details, mut result) = (Vec::new(), CheckResult::Warn);
+    let (mut details, mut result) = (Vec::new(), CheckResult::Note);
     for rule in rules {
         let port = port_name(rule.port, None, rule.protocol);
         for block in address_blocks(&rule.peer)
@@ -212,14 +256,16 @@ fn hidden_addresses(index: &Index, object: &Resource) -> Option<Check> {
             }
         }
     }
-    let check = warning(
+    let check = finding(
         CheckName::Unverified,
         "rules that are not verified, because the source hides the address",
         details,
     )?;
-    let hint =
-        "check the addresses and promote with --revert-after, or accept with --accept unverified";
-    Some(Check { result, hint: Some(hint.into()), ..check })
+    // A person has chosen these addresses, and only a trial can show more.
+    if result == CheckResult::Note {
+        return Some(check.into_note());
+    }
+    Some(check.with_hint("allow the addresses of the endpoints instead"))
 }
 
 #[cfg(test)]

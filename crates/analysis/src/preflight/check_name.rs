@@ -23,10 +23,18 @@ pub enum CheckName {
     Enforcer,
     /// The enforcer can enforce the extended rules.
     ExtendedRules,
+    /// The files of the policies have no unknown field.
+    Fields,
+    /// Scrapers and ingress controllers can reach later targets.
+    FutureTargets,
     /// Selected workloads on the host's network.
     HostNetwork,
     /// The ports that Linkerd's proxy needs are allowed.
     Linkerd,
+    /// The policy has been in monitor mode.
+    Monitor,
+    /// No NetworkPolicy of somebody else has the name of the policy.
+    Name,
     /// A policy in the root namespace of Istio applies to its own pods only.
     Namespaces,
     /// A release has new custom resources whose pods are unknown.
@@ -39,8 +47,8 @@ pub enum CheckName {
     Quiet,
     /// Pods whose open connections the source may have missed.
     Restart,
-    /// The policy has a rule.
-    Rules,
+    /// Addresses in Secrets, which are not read.
+    Secrets,
     /// The selectors match the intended pods.
     Selectors,
     /// The proxy of a mesh can reach its control plane.
@@ -74,7 +82,7 @@ pub enum CheckName {
 impl CheckName {
     /// The checks that `--accept` accepts if they fail. The others have flags of their own, or
     /// cannot be accepted.
-    pub const ACCEPTED_BY_NAME: [Self; 22] = [
+    pub const ACCEPTED_BY_NAME: [Self; 29] = [
         Self::Window,
         Self::Quiet,
         Self::Traffic,
@@ -97,20 +105,36 @@ impl CheckName {
         Self::Clients,
         Self::Unread,
         Self::NewKinds,
+        Self::Monitor,
+        Self::FutureTargets,
+        Self::Secrets,
+        Self::Unknown,
+        Self::Policies,
+        Self::HostNetwork,
+        Self::Waypoint,
     ];
 
-    /// Whether `--accept` also accepts a warning of the check.
-    pub(super) const fn warns(self) -> bool {
+    /// Whether it asks about a doubt that a person has answered by protecting the policy. The other
+    /// checks find a cut or unreadable input, and also stop a policy that protects already.
+    pub const fn is_asked_once(self) -> bool {
         matches!(
             self,
-            Self::Declared
+            Self::Window
+                | Self::Quiet
+                | Self::Enforcer
+                | Self::Restart
                 | Self::Unseen
-                | Self::Stale
+                | Self::Secrets
                 | Self::Open
                 | Self::Blocked
+                | Self::Policies
+                | Self::Unknown
                 | Self::Unattributed
-                | Self::Restart
                 | Self::Unverified
+                | Self::Stale
+                | Self::HostNetwork
+                | Self::Monitor
+                | Self::FutureTargets
         )
     }
 
@@ -131,15 +155,19 @@ impl CheckName {
             Self::Endpoints => "endpoints",
             Self::Enforcer => "enforcer",
             Self::ExtendedRules => "extended-rules",
+            Self::Fields => "fields",
+            Self::FutureTargets => "future-targets",
             Self::HostNetwork => "host-network",
             Self::Linkerd => "linkerd",
+            Self::Monitor => "monitor",
+            Self::Name => "name",
             Self::Namespaces => "namespaces",
             Self::NewKinds => "new-kinds",
             Self::Open => "open",
             Self::Policies => "policies",
             Self::Quiet => "quiet",
             Self::Restart => "restart",
-            Self::Rules => "rules",
+            Self::Secrets => "secrets",
             Self::Selectors => "selectors",
             Self::Sidecar => "sidecar",
             Self::Source => "source",

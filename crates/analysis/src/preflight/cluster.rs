@@ -1,5 +1,5 @@
-//! Warnings about what the network plugin, the mesh and other policies of the cluster do to a
-//! policy. Each is only listed if it applies.
+//! Checks what the network plugin, the mesh and other policies of the cluster do to a policy. Each
+//! check is only listed if it finds something.
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -23,7 +23,7 @@ mod linkerd;
 mod tunnel;
 mod waypoint;
 
-/// How many details of a warning are listed.
+/// How many details of a check are listed.
 pub(super) const MAX_DETAILS: usize = 10;
 
 /// Checks policies with the cluster's objects.
@@ -50,7 +50,7 @@ impl<'a> ClusterChecks<'a> {
         }
     }
 
-    /// The warnings about `object`, which is among the promoted policies.
+    /// The checks of `object`, which is among the promoted policies.
     pub fn run(&self, object: &Resource) -> Vec<Check> {
         let key = object.key();
         let policy = network_policy(object);
@@ -81,14 +81,13 @@ impl<'a> ClusterChecks<'a> {
         details.extend(others.iter().map(|name| format!("the policy also applies to {name}")));
         if missed == 0 {
             let message = "other workloads that the selector of the policy matches";
-            return warning(CheckName::Selectors, message, details);
+            return finding(CheckName::Selectors, message, details).map(Check::into_note);
         }
         let check =
-            warning(CheckName::Selectors, "workloads whose pods the selectors miss", details)?;
+            finding(CheckName::Selectors, "workloads whose pods the selectors miss", details)?;
         let hint = "correct the selectors, learn again with the current pods, or accept with \
                     --accept selectors";
         Some(Check {
-            result: CheckResult::Fail,
             message: format!("workloads whose pods the selectors miss: {missed}"),
             hint: Some(hint.into()),
             ..check
@@ -138,7 +137,9 @@ impl<'a> ClusterChecks<'a> {
         details.extend(api_server.map(|item| {
             format!("the API server [{}]: {}", shown_id(object, item), NextStep::of(object, item))
         }));
-        warning(CheckName::Addresses, "peers that Cilium does not match by address", details)
+        // The connections that this cuts are questions of their own.
+        let message = "peers that Cilium does not match by address";
+        finding(CheckName::Addresses, message, details).map(Check::into_note)
     }
 
     fn count_unmatched(&self, kind: &str, cidr: &IpNet, except: &[IpNet]) -> usize {
@@ -166,7 +167,9 @@ impl<'a> ClusterChecks<'a> {
                 }));
             }
         }
-        warning(CheckName::HostNetwork, "selected workloads on the host's network", details)
+        let message = "selected workloads on the host's network";
+        let hint = "policies treat these pods as their nodes, so use rules for the nodes";
+        Check::listing(CheckName::HostNetwork, message, details, hint)
     }
 
     /// Rules for clients outside the cluster whose addresses a Service may hide.
@@ -190,7 +193,7 @@ impl<'a> ClusterChecks<'a> {
             )
         });
         let message = "Services that may replace the address of a client by that of a node";
-        warning(CheckName::Clients, message, details.collect())
+        Check::listing(CheckName::Clients, message, details.collect(), "do what each line says")
     }
 
     /// Waypoints in front of the pods of an Istio policy that none of its rules allows.
@@ -207,7 +210,9 @@ impl<'a> ClusterChecks<'a> {
             let waypoint = waypoint::locked_out(policy, &namespace, [&own.labels, &labels])?;
             Some(format!("calls of {} through {waypoint} would be denied", own.name()))
         });
-        warning(CheckName::Waypoint, "workloads whose waypoint has no rule", details.collect())
+        let message = "workloads whose waypoint has no rule";
+        let hint = "allow the service account of the waypoint";
+        Check::listing(CheckName::Waypoint, message, details.collect(), hint)
     }
 
     /// The policies of applications that would keep the pods open, since a sync restores their selectors.
@@ -225,7 +230,7 @@ impl<'a> ClusterChecks<'a> {
             (self.index.updated_application_policy(object, others()) != Some(wanted))
                 .then(|| format!("{object}, which {tool} manages"))
         });
-        let check = warning(
+        let check = finding(
             CheckName::Open,
             "policies that keep these pods open after each sync",
             details.collect(),
@@ -244,11 +249,9 @@ impl<'a> ClusterChecks<'a> {
         let policies =
             policies.filter(|one| one.namespace.as_deref().is_none_or(|own| own == namespace));
         let details = policies.map(ToString::to_string).collect();
-        warning(
-            CheckName::Policies,
-            "other policies that also decide and are not evaluated",
-            details,
-        )
+        let message = "other policies that also decide and are not evaluated";
+        let hint = "check yourself what they allow and deny";
+        Check::listing(CheckName::Policies, message, details, hint)
     }
 }
 
@@ -301,14 +304,14 @@ fn direction_name(direction: Direction) -> &'static str {
     }
 }
 
-/// A warning with its details, of which only the first are listed; `None` without any.
-pub(super) fn warning(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
+/// A failed check with its details, of which only the first are listed; `None` without any.
+pub(super) fn finding(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
     let details = first_details(details);
     if details.is_empty() {
         return None;
     }
-    Some(Check { name, result: CheckResult::Warn, message, hint: None, details })
+    Some(Check { name, result: CheckResult::Fail, message, hint: None, details })
 }
 
 /// The first details, and a line that counts the others.

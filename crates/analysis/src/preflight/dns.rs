@@ -9,7 +9,7 @@ use netenf_objects::{Index, translation};
 use netenf_policy::{Endpoint, Labels, Peer, Policy, PolicyObject, Selector, Transport};
 use netenf_proposals::text::Advice;
 
-use super::cluster::warning;
+use super::cluster::finding;
 use super::{
     Check, CheckName, CheckResult, PreflightInput, failure, has_no_objects, item, network_policy,
 };
@@ -67,7 +67,7 @@ pub(super) fn closed_servers(
     };
     let of_policy = |policy: &Arc<Policy>| {
         let details = selected_pods(index, policy).into_iter().filter_map(denial).collect();
-        let check = warning(
+        let check = finding(
             CheckName::Blocked,
             "pods whose lookups the policies of the DNS pods deny",
             details,

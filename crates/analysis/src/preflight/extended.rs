@@ -12,7 +12,7 @@ use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::native_policy::{companion_refusal, unenforceable_targets};
 use netenf_proposals::text::Subcommand;
 
-use super::cluster::warning;
+use super::cluster::finding;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 
 const NAME: CheckName = CheckName::ExtendedRules;
@@ -36,14 +36,14 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
         Enforcer::Absent { .. } | Enforcer::Unknown => "the cluster",
     };
     if let Some(check) =
-        warning(NAME, &format!("rules that {enforcer} cannot enforce"), details.collect())
+        finding(NAME, &format!("rules that {enforcer} cannot enforce"), details.collect())
     {
         let hint = advice![
             "change each to a CIDR in ",
             Subcommand::Review,
             ", or roll back and allow the peer with --addresses or --cidr"
         ];
-        return Some(Check { result: CheckResult::Fail, hint: Some(hint), ..check });
+        return Some(Check { hint: Some(hint), ..check });
     }
     if let Some(refusal) = companion_refusal(input.index, input.object) {
         return Some(failure(
@@ -68,7 +68,7 @@ pub(super) fn check(input: &PreflightInput<'_>) -> Option<Check> {
         Some(_) => item(NAME, CheckResult::Pass, format!("{enforcer} enforces the extended rules")),
         None => {
             let message = "only Cilium and netenf's node agents enforce extended rules (for names, nodes or the API server), and the enforcer is unknown";
-            item(NAME, CheckResult::Warn, message.to_owned())
+            Check::failed(CheckName::Unknown, message, "name the network plugin with --enforcer")
         }
     })
 }

@@ -17,7 +17,7 @@ use netenf_policy::{
 };
 use netenf_proposals::text::transports_text;
 
-use super::cluster::warning;
+use super::cluster::finding;
 use super::workload::Workloads;
 use super::{Check, CheckName};
 use crate::evaluator::reachability::{Reachability, in_direction};
@@ -111,8 +111,8 @@ impl<'a> OtherPolicies<'a> {
             details.extend(others.filter_map(|other| self.describe(&own, &alone, other, &pods)));
         }
         let check =
-            warning(CheckName::Open, "other policies that allow more for its pods", details)?;
-        let hint = "narrow or delete them after the promotion, or accept with --accept open";
+            finding(CheckName::Open, "other policies that allow more for its pods", details)?;
+        let hint = "narrow or delete them, or accept with --accept open";
         Some(Check { hint: Some(hint.into()), ..check })
     }
 

@@ -18,20 +18,20 @@ use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
-use super::cluster::{MAX_DETAILS, warning};
+use super::cluster::{MAX_DETAILS, finding};
 use super::expected::{self, Cause, DeclaredConnection, ExpectedConnection, Host};
 use super::missing_rule::RuleHint;
 use super::open::OtherPolicies;
 use super::unknown_client::UnknownClients;
-use super::unknown_server::UnknownApiServer;
+use super::unknown_server::{UnknownApiServer, UnreadAddresses};
 use super::unseen::RecordedEnds;
-use super::{Check, CheckName, CheckResult, dns, find_missed_pods, missing_rule, stale};
+use super::{Check, CheckName, dns, find_missed_pods, missing_rule, stale};
 use crate::evaluator::connection::{Call, Route};
 use crate::evaluator::hop::{Detour, Ports};
 use crate::evaluator::monitor::DeniedTraffic;
 use crate::evaluator::reachability::{Answer, Reachability};
 use crate::query::QueryContext;
-use crate::unchecked::UncheckedConnection;
+use crate::unchecked::{UncheckedConnection, UnreadAddress};
 
 mod connections;
 
@@ -50,9 +50,10 @@ pub struct Outlook<'a> {
     recorded: RecordedEnds<'a>,
     unknown_clients: UnknownClients<'a>,
     unknown_api_server: UnknownApiServer,
+    unread_addresses: UnreadAddresses,
     /// What each promoted policy has to do with denied connections, by its namespace and name.
     findings: BTreeMap<(String, String), Vec<Finding>>,
-    /// The warnings about lookups that the policies of the DNS pods deny.
+    /// The checks for lookups that the policies of the DNS pods deny.
     closed_dns: BTreeMap<PolicyObject, Check>,
     /// They stand for all addresses outside the cluster.
     outside: Vec<Endpoint>,
@@ -67,6 +68,8 @@ pub struct KnownConnections<'a> {
     pub declared: &'a [DeclaredConnection],
     /// The declared ones of which too little is known for a verdict.
     pub unchecked: &'a [UncheckedConnection],
+    /// The settings that may declare more, and that were not read.
+    pub unread_addresses: &'a [UnreadAddress],
 }
 
 /// A declared connection that a promoted policy would deny.
@@ -141,6 +144,7 @@ impl<'a> Outlook<'a> {
             recorded: RecordedEnds::new(index, known.recorded),
             unknown_clients: UnknownClients::new(index, &all, &ingress.reach, known.unchecked),
             unknown_api_server: UnknownApiServer::new(index, known.declared),
+            unread_addresses: UnreadAddresses::new(index, known.unread_addresses),
             findings: BTreeMap::new(),
             closed_dns: dns::closed_servers(index, &ingress.reach, &new),
             outside: sides.iter().flat_map(|side| side.reach.external_endpoints(index)).collect(),
@@ -228,11 +232,15 @@ impl<'a> Outlook<'a> {
         let denials =
             groups.into_iter().map(|(name, findings)| self.check(policy, name, &findings));
         let message = "connections whose verdict is unknown, and that count as denied";
+        let hint = advice![Subcommand::Check, " says what is missing for a verdict"];
+        let [unseen_jobs, idle_workloads] = self.recorded.unseen(policy);
         let others = [
-            warning(CheckName::Unknown, message, unknown),
+            Check::listing(CheckName::Unknown, message, unknown, hint),
             self.closed_dns.get(&policy.object).cloned(),
-            self.recorded.unseen(policy),
+            unseen_jobs,
+            idle_workloads,
             self.recorded.unattributed(policy),
+            self.unread_addresses.check(policy),
             stale::check(self.index, object, policy),
             self.others.check(policy),
         ];
@@ -337,7 +345,7 @@ impl<'a> Outlook<'a> {
             _ => "connections that would be denied to the current pods",
         };
         let details = findings.iter().map(|finding| finding.describe(policy.tier.layer));
-        let check = warning(name, message, details.collect())?;
+        let check = finding(name, message, details.collect())?;
         let mut opens_port = false;
         let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
         for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
@@ -366,16 +374,15 @@ impl<'a> Outlook<'a> {
             _ if steps.is_empty() => "add rules for them to the policy".into(),
             _ => steps.into(),
         };
-        // Only a warning if the promotion changes nothing, since other policies deny the
-        // connections, or if each of them may be allowed or never be made.
-        let is_doubtful =
-            name == CheckName::Declared && findings.iter().all(|finding| finding.is_doubtful());
-        let result = if name == CheckName::Blocked || is_doubtful {
-            CheckResult::Warn
-        } else {
-            CheckResult::Fail
+        // The promotion changes nothing about what other policies deny. Only a call that a manifest
+        // certainly needs shows that one of them is wrong.
+        let is_needed = |finding: &&Finding| {
+            matches!(finding.connection.cause, Cause::Declared(..)) && !finding.is_doubtful()
         };
-        Some(Check { result, hint: Some(next.or_accept(name.label())), ..check })
+        if name == CheckName::Blocked && !findings.iter().any(is_needed) {
+            return Some(check.into_note());
+        }
+        Some(check.with_hint(next))
     }
 }
 

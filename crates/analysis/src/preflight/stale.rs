@@ -10,13 +10,16 @@ use netenf_policy::{
 };
 use netenf_proposals::lifecycle::{MatchedEvidence, Resource, rules_with_evidence};
 
-use super::cluster::warning;
+use super::cluster::finding;
 use super::selectors::missed_pods;
 use super::{Check, CheckName, expected, network_policy};
 use crate::query::qualified_name;
 
 /// Kinds whose pods are expected to end.
 const SHORT_LIVED: [&str; 4] = ["CronJob", "Job", "Pod", "Pods"];
+
+/// Ends the line about a selector whose pods may have been replaced.
+const SIMILAR_PODS: &str = "look similar, but have other labels";
 
 /// Describes what the rules of `object` were written for and miss now: pods with other labels, new
 /// endpoints of Services and of the API server, and workloads that were replaced. It looks at this
@@ -43,19 +46,22 @@ pub fn find_stale_rules(index: &Index, object: &Resource) -> Vec<String> {
     found
 }
 
-/// Warns about selectors that match no pod. `policy` is the model of `object`.
+/// Names the selectors that match no pod, and fails if similar pods run. `policy` is the model of `object`.
 pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option<Check> {
     if policy.tier.layer != Layer::Network {
         return None;
     }
     let details = without_pods(index, object, policy);
-    let check = warning(CheckName::Stale, "selectors that match no running pod", details)?;
+    let has_successor = details.iter().any(|detail| detail.ends_with(SIMILAR_PODS));
+    let check = finding(CheckName::Stale, "selectors that match no running pod", details)?;
     // Selectors that miss the pods of a known workload fail a check of their own.
     if !missed_pods(index, object, Some(policy)).is_empty() {
         return None;
     }
-    let hint = "select the new pods by labels that stay, remove what is gone, or accept with --accept stale";
-    Some(Check { hint: Some(hint.into()), ..check })
+    if !has_successor {
+        return Some(check.into_note());
+    }
+    Some(check.with_hint("select the new pods by labels that stay"))
 }
 
 /// Whether a rule of the policy selects the pod, for any port.
@@ -98,12 +104,11 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
         // A CronJob has no pod between its runs, so similar pods have not replaced it.
         let successor =
             if is_cron_job { None } else { successor(index, policy, &namespace, labels) };
+        let successor =
+            successor.filter(|workload| !is_short_lived || SHORT_LIVED.contains(&&*workload.kind));
         let ending = match successor {
             Some(workload) => {
-                format!(
-                    "; the pods of {} look similar, but have other labels",
-                    qualified_name(&workload)
-                )
+                format!("; the pods of {} {SIMILAR_PODS}", qualified_name(&workload))
             }
             None if idle.is_some() || is_short_lived => return None,
             None => String::new(),

@@ -45,8 +45,7 @@ fn with_window(object: &Resource, window: Option<i64>) -> Vec<Check> {
         index: &Index::default(),
         dns: None,
         egress: None,
-        cluster_state: &[],
-        other_flags: &[],
+        has_files: false,
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -231,8 +230,7 @@ fn counts_denied_traffic_that_is_listed_as_uncovered(
         index: &Index::default(),
         dns: None,
         egress: None,
-        cluster_state: &[],
-        other_flags: &[],
+        has_files: false,
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -297,8 +295,7 @@ fn a_recording_of_the_required_time_passes(
         index: &Index::default(),
         dns: None,
         egress: None,
-        cluster_state: &[],
-        other_flags: &[],
+        has_files: false,
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: None,
@@ -316,7 +313,7 @@ const LOSSES: &str = r#"[{"node": "n1", "reason": "LostEvents (ring buffer)", "l
 #[case::with_losses(
     LOSSES,
     Some(90_000),
-    CheckResult::Warn,
+    CheckResult::Note,
     "window 25h >= 24h, but with 2 gaps (7 events lost)"
 )]
 #[case::short("[]", Some(3_600), CheckResult::Fail, "window 1h < 24h")]
@@ -368,8 +365,7 @@ fn fails_if_a_policy_selects_pods_of_other_namespaces(
         index: &Index::default(),
         dns: None,
         egress: None,
-        cluster_state: &[],
-        other_flags: &[],
+        has_files: false,
         is_live: false,
         enforcer: Enforcer::Unknown,
         reach: Some(&reach),

@@ -81,7 +81,7 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
     let Some(denied) = input.denied else {
         let message =
             "recorded connections that would be denied: unknown, none recorded".to_owned();
-        return item(CheckName::Traffic, CheckResult::Warn, message);
+        return item(CheckName::Traffic, CheckResult::Note, message);
     };
     if !input.is_recorded && denied.is_empty() && has_observed_rule(input.object) {
         return not_recorded(input.object);
@@ -112,30 +112,27 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
         let details = denied.iter().map(|(traffic, _)| line(traffic)).collect();
         return Check { details, ..item(CheckName::Traffic, CheckResult::Accepted, message) };
     }
-    let hint = if open.iter().all(|(_, item)| item.is_some()) {
-        "allow what is listed as uncovered, or keep it blocked".into()
-    } else {
-        let key = input.object.key();
-        let command = Subcommand::Diff
-            .with(["--against-traffic", &key.name])
-            .with(input.cluster_state.iter().flat_map(|path| ["--cluster-state", path]))
-            .with(input.other_flags)
-            .in_namespace(&key.namespace);
-        advice![command, " lists them; accept with --accept traffic"]
-    };
-    let allowing = denied.iter().flat_map(|(traffic, _)| &traffic.allowed_by);
-    let names: BTreeSet<&str> = allowing.map(|policy| &*policy.name).collect();
-    let namespace = input.object.key().namespace;
-    let details = first_details(open.iter().map(|(traffic, _)| connection(traffic)).collect());
-    if names.is_empty() {
-        return Check { details, ..failure(CheckName::Traffic, message, hint) };
-    }
-    let names = Vec::from_iter(names).join(" ");
     let hint = advice![
-        format!("promote {names} -n {namespace} together with it, which allows some of them; "),
-        hint
+        "decide about each with ",
+        Subcommand::Allow.with(["ID"]),
+        " or ",
+        Subcommand::Ack.with(["ID", "--reason", "TEXT"])
     ];
+    let details = first_details(open.iter().map(|(traffic, _)| connection(traffic)).collect());
     Check { details, ..failure(CheckName::Traffic, message, hint) }
+}
+
+/// Fails if the policy also selects pods whose own policies only monitor, and denies what these allow.
+pub(super) fn allowed_by_others(input: &PreflightInput<'_>) -> Option<Check> {
+    let open = input.denied?.iter();
+    let open = open.filter(|traffic| !is_kept_blocked(input.kept_blocked, input.object, traffic));
+    let names: BTreeSet<&str> =
+        open.flat_map(|traffic| &traffic.allowed_by).map(|policy| &*policy.name).collect();
+    names.first()?;
+
+    let message = "it denies connections that policies in monitor mode allow for the same pods";
+    let names = Vec::from_iter(names).join(" ");
+    Some(Check::failed(CheckName::Selectors, message, format!("promote {names} together with it")))
 }
 
 /// Fails for denials of an earlier time in protect mode, which an evaluation does not show.

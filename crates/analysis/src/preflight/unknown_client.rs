@@ -11,8 +11,8 @@ use netenf_policy::{Action, Direction, Endpoint, Layer, Policy};
 use netenf_proposals::text::Advice;
 use serde_json::json;
 
-use super::cluster::warning;
-use super::{Certainty, Check, CheckName, CheckResult};
+use super::cluster::finding;
+use super::{Certainty, Check, CheckName};
 use crate::evaluator::connection::{Call, Route, Via};
 use crate::evaluator::reachability::Reachability;
 use crate::unchecked::{UncheckedConnection, UncheckedKind};
@@ -70,7 +70,7 @@ impl<'a> UnknownClients<'a> {
         found
     }
 
-    /// A failure for the calls that no rule can allow, and a warning for the others.
+    /// A check for the calls that no rule can allow, and one for the others.
     pub(super) fn checks(&self, policy: &Policy) -> [Option<Check>; 2] {
         let calls = self.0.get(policy.object.key().0).into_iter().flatten();
         let own = calls.filter(|call| {
@@ -90,18 +90,15 @@ impl<'a> UnknownClients<'a> {
                 })
                 .collect()
         };
-        let failure = warning(
+        let failure = finding(
             CheckName::Declared,
             "calls of unknown clients that would be denied",
             details(&denied),
         );
-        let failure = failure.map(|check| Check {
-            result: CheckResult::Fail,
-            hint: Some(hint(policy.tier.layer, &denied)),
-            ..check
-        });
+        let failure = failure.map(|check| check.with_hint(hint(policy.tier.layer, &denied)));
         let message = "calls of unknown clients, which work only if a rule is for them";
-        [failure, warning(CheckName::Unknown, message, details(&possible))]
+        let next_step = hint(policy.tier.layer, &possible);
+        [failure, Check::listing(CheckName::Unknown, message, details(&possible), next_step)]
     }
 }
 
@@ -138,5 +135,4 @@ fn hint(layer: Layer, calls: &[&DoubtfulCall<'_>]) -> Advice {
         }
     };
     Advice::from(format!("to allow every client, add to spec.{field} of the policy: {rule}"))
-        .or_accept(CheckName::Declared.as_str())
 }

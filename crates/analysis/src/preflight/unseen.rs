@@ -3,18 +3,18 @@
 
 use std::collections::HashSet;
 
+use netenf_api::metadata::is_of_boundary;
 use netenf_learn::PeerType;
 use netenf_learn::Workload;
 use netenf_learn::proposal::{ObservedEdge, ObservedEndpoint};
 use netenf_objects::Index;
 use netenf_policy::{Direction, Endpoint, Layer, PodEndpoint, Policy, Transport};
 use netenf_proposals::connection::ConnectionKey;
-use netenf_proposals::text::{Advice, times};
+use netenf_proposals::text::times;
 
-use super::cluster::warning;
-
+use super::cluster::finding;
 use super::stale::is_peer;
-use super::{Check, CheckName};
+use super::{Check, CheckName, CheckResult};
 use crate::query::qualified_name;
 
 /// The ends of all recorded connections.
@@ -22,6 +22,8 @@ use crate::query::qualified_name;
 pub(super) struct RecordedEnds<'a> {
     index: &'a Index,
     workloads: HashSet<Workload>,
+    /// The identities of the clients in a mesh.
+    identities: HashSet<&'a str>,
     /// The connections with an end that is a pod without known labels, each with the direction that
     /// a policy of that pod has.
     unattributed: Vec<(Direction, &'a ObservedEdge)>,
@@ -29,7 +31,9 @@ pub(super) struct RecordedEnds<'a> {
 
 impl<'a> RecordedEnds<'a> {
     pub(super) fn new(index: &'a Index, edges: &'a [ObservedEdge]) -> Self {
-        let mut ends = Self { index, workloads: HashSet::new(), unattributed: Vec::new() };
+        let identities = edges.iter().filter_map(|edge| edge.source.peer.identity.as_deref());
+        let (identities, workloads) = (identities.collect(), HashSet::new());
+        let mut ends = Self { index, workloads, identities, unattributed: Vec::new() };
         for edge in edges {
             for direction in Direction::BOTH {
                 let (end, _) = direction.subject_and_peer(&edge.source, &edge.destination);
@@ -42,38 +46,38 @@ impl<'a> RecordedEnds<'a> {
         ends
     }
 
-    /// Warns about workloads of the namespace that may be clients, but had no pod to show it.
-    pub(super) fn unseen(&self, policy: &Policy) -> Option<Check> {
-        let namespace = policy.object.namespace.as_ref()?;
-        if policy.tier.layer != Layer::Network || policy.rules(Direction::Ingress).is_none() {
-            return None;
-        }
+    /// Names the workloads that had no pod to show their calls, if the policy restricts these calls.
+    /// A job fails the check, since it will run. A workload without pods may never get one.
+    pub(super) fn unseen(&self, policy: &Policy) -> [Option<Check>; 2] {
+        let Some(namespace) = &policy.object.namespace else { return [None, None] };
         let workloads = self.index.workload_labels(namespace);
         // A group only stands for the next of some pods, and is asked about with their connections.
         let unseen = workloads.filter(|(workload, _)| {
             !workload.is_pod_group() && !self.workloads.contains(*workload)
         });
-        let details = unseen.filter_map(|(workload, _)| {
+        let restricted = unseen.filter_map(|(workload, _)| {
             let endpoints = self.index.endpoints_of(workload)?;
             let pod = endpoints.first()?.as_pod()?;
-            let reason = match (&*workload.kind, &pod.name) {
-                ("CronJob", _) => "did not run in the window, or made no connection",
-                (_, None) => "has no pod, and was not seen in the window",
-                (_, Some(_)) => return None,
-            };
-            if is_peer(policy, pod) {
+            if pod.name.is_some() && *workload.kind != *"CronJob" {
                 return None;
             }
-            Some(format!("{} {reason}", qualified_name(workload)))
+            let is_kept_out = policy.ingress.is_some() && !self.is_covered(policy, pod);
+            let is_kept_in = policy.egress.is_some() && policy.selects(endpoints.first()?);
+            (is_kept_out || is_kept_in).then_some(workload)
         });
-        let check =
-            warning(CheckName::Unseen, "possible clients that were not seen", details.collect())?;
-        let hint = "if they call this workload, run them while you learn (for a CronJob: kubectl create \
-                    job --from)";
-        Some(Check { hint: Some(Advice::from(hint).or_accept(check.name.label())), ..check })
+        let (jobs, idle): (Vec<_>, Vec<_>) =
+            restricted.partition(|workload| matches!(&*workload.kind, "CronJob" | "Job"));
+        let names = |workloads: Vec<&Workload>| workloads.into_iter().map(qualified_name).collect();
+
+        let message = "jobs that were not seen, and whose calls would be blocked";
+        let hint = "run them while netenf learns (for a CronJob: kubectl create job --from)";
+        let jobs = Check::listing(CheckName::Unseen, message, names(jobs), hint);
+        let message = "workloads without pods, which get only their declared calls";
+        let idle = finding(CheckName::Unseen, message, names(idle));
+        [jobs, idle.map(|check| Check { result: CheckResult::Note, ..check })]
     }
 
-    /// Warns about connections that the policy would deny if their unknown pods were its own.
+    /// Fails for connections that the policy would deny if their unknown pods were its own.
     pub(super) fn unattributed(&self, policy: &Policy) -> Option<Check> {
         let details = self.unattributed.iter().filter_map(|(direction, edge)| {
             let (own, peer) = direction.subject_and_peer(&edge.source, &edge.destination);
@@ -90,10 +94,25 @@ impl<'a> RecordedEnds<'a> {
             Some(format!("{}, {}", ConnectionKey::of_edge(edge), times(edge.count)))
         });
         let message = "connections of unknown pods, denied if these are its own";
-        let check = warning(CheckName::Unattributed, message, details.collect())?;
+        let check = finding(CheckName::Unattributed, message, details.collect())?;
         let hint = "learn these flows with objects from the time when the pods existed, or accept with \
                     --accept unattributed";
         Some(Check { hint: Some(hint.into()), ..check })
+    }
+
+    /// Whether the rules of an ingress policy have taken a pod of its own namespace into account.
+    fn is_covered(&self, policy: &Policy, pod: &PodEndpoint) -> bool {
+        if is_of_boundary(&policy.object.name) {
+            return true;
+        }
+        match policy.tier.layer {
+            Layer::Network => is_peer(policy, pod),
+            // A rule counts the calls of all pods with a service account together.
+            Layer::Mesh => pod.traits.account.as_ref().is_some_and(|account| {
+                let ending = format!("/ns/{}/sa/{account}", policy.object.key().0);
+                self.identities.iter().any(|identity| identity.ends_with(&ending))
+            }),
+        }
     }
 
     fn endpoint(&self, end: &ObservedEndpoint) -> Endpoint {

@@ -12,8 +12,9 @@ use netenf_proposals::lifecycle::{Resource, RuleWithEvidence, SingleRule, rules_
 use netenf_proposals::protection::{PodState, Protection};
 use netenf_proposals::render;
 
-use super::cluster::warning;
-use super::{Check, CheckName, CheckResult};
+use super::cluster::finding;
+use super::{Check, CheckName};
+use crate::boundary::closing_policies;
 use crate::evaluator::connection::{Call, CallEnds, Route, Via};
 use crate::evaluator::reachability::Reachability;
 use crate::query::{QueryContext, qualified_name};
@@ -33,11 +34,7 @@ pub fn find_widened(
     let (namespace, side) = (boundary.key().namespace, boundary.direction()?);
     let direction = render::learned_direction(side);
     let others = index.policies_with([]);
-    let mut own =
-        others.iter().filter(|other| other.object.namespace.as_deref() == Some(&namespace));
-    if own.all(|other| other.rules(direction).is_none()) {
-        return None;
-    }
+    closing_policies(&others, &namespace, direction).next()?;
 
     let mut model = boundary.translate()?.0;
     model.is_staged = false;
@@ -78,8 +75,8 @@ pub fn find_widened(
 
     let message = "workloads that other policies have closed, and that the boundary would open";
     let hint = "first protect each by its own policy, which the boundary leaves out; or accept with --accept open";
-    let check = warning(CheckName::Open, message, details)?;
-    Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
+    let check = finding(CheckName::Open, message, details)?;
+    Some(Check { hint: Some(hint.into()), ..check })
 }
 
 /// The namespaces that the boundary admits, each with a port. Its own one is among them.

@@ -31,7 +31,7 @@ pub(super) fn window(input: &PreflightInput<'_>, requirements: &Requirements) ->
             too_short(message, "learn from a recording with times")
         }
         Some(window) if window >= requirements.min_window - tolerance(requirements.min_window) => {
-            let result = if gaps.is_some() { CheckResult::Warn } else { CheckResult::Pass };
+            let result = if gaps.is_some() { CheckResult::Note } else { CheckResult::Pass };
             let message = if window < requirements.min_window {
                 format!("window {}, which counts as {least}", format_exactly(window))
             } else {
@@ -82,7 +82,7 @@ pub(super) fn quiet(input: &PreflightInput<'_>, requirements: &Requirements) -> 
     if input.recorded.window().is_none() {
         return item(
             CheckName::Quiet,
-            CheckResult::Warn,
+            CheckResult::Note,
             "no traffic was recorded, so it is unknown whether new connections still appear"
                 .to_owned(),
         );

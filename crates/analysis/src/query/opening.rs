@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use netenf_learn::{ClusterLookup as _, Workload};
+use netenf_objects::index::is_unevaluated;
 use netenf_policy::address_range::AddressRange;
 
 use netenf_policy::{
@@ -126,16 +127,19 @@ impl Query {
 // === impl Opening ===
 
 impl Opening {
-    /// What is not known about a release that decides at one of the ends, in words.
+    /// What is not known about a release or a policy that decides at one of the ends, in words.
     pub fn doubt(&self, reach: &Reachability) -> Option<String> {
         let groups = self.clients.iter().chain(self.servers.iter().map(|server| &server.group));
         groups.flat_map(|group| &group.endpoints).find_map(|end| {
             let end = reach.prepare(end.clone());
             let mut policies = reach
                 .in_force(Direction::Ingress, &end)
-                .filter(|policy| policy.object.is_release());
+                .filter(|policy| policy.object.is_release() || is_unevaluated(&policy.tier));
             // Only the rules for every peer are about this end.
             policies.find_map(|policy| match policy.all_peers().next()?.conditions().next()? {
+                Condition::Unknown(reason) if is_unevaluated(&policy.tier) => {
+                    Some(reason.to_string())
+                }
                 Condition::Unknown(reason) => {
                     Some(format!("{} decides, and {reason}", policy.object))
                 }

@@ -93,10 +93,17 @@ impl Connection {
 
     /// The state of the source as the agent last wrote it, if the user may read it.
     pub fn flow_source(&self, leader: Option<&Leader>) -> Option<FlowSourceStatus> {
+        self.read_flow_source(leader).ok()?
+    }
+
+    /// The same, or why it cannot be read. An agent without a live source writes none.
+    pub fn read_flow_source(
+        &self,
+        leader: Option<&Leader>,
+    ) -> Result<Option<FlowSourceStatus>, ClientError> {
         let namespace = leader.map(|it| it.namespace.as_str()).or(self.agent_namespace());
         let found = self.block_on(self.find_named::<FlowSource>(flow_source::NAME, namespace));
-        let [source] = <[FlowSource; 1]>::try_from(found.ok()?).ok()?;
-        source.status
+        Ok(<[FlowSource; 1]>::try_from(found?).ok().and_then(|[source]| source.status))
     }
 
     /// The addresses at which nodes answer DNS queries, as far as node agents have reported them.

@@ -6,6 +6,7 @@ use netenf_api::{GROUP, VERSION};
 use netenf_objects::Language;
 
 use crate::derivation::Derivation;
+use crate::edge::Edge;
 use crate::peer::{EdgeEnd, Unknown, WorkloadId};
 
 const INSTRUCTIONS: &str = "\
@@ -33,6 +34,7 @@ pub fn templates(derivation: &Derivation<'_>) -> String {
         .chain(hints)
         .chain(names)
         .filter(|edge| !derivation.is_of_test(edge) && !derivation.needs_no_boundary_rule(edge))
+        .filter(|edge| may_be_cut(derivation, edge))
     {
         let number = edge.port.map(|port| port.to_string());
         let port = number.as_ref().map_or_default(|port| format!(":{port}"));
@@ -80,6 +82,12 @@ pub fn templates(derivation: &Derivation<'_>) -> String {
     } else {
         INSTRUCTIONS.to_owned() + &documents.join("---\n")
     }
+}
+
+fn may_be_cut(derivation: &Derivation<'_>, edge: &Edge) -> bool {
+    derivation.options.closes_egress()
+        || matches!(edge.destination, EdgeEnd::Unknown(_))
+        || derivation.workloads_of(&edge.destination).iter().any(|server| server.is_managed)
 }
 
 fn document(id: &WorkloadId, lists: &Lists) -> String {

@@ -16,10 +16,19 @@ use netenf_proposals::render;
 use crate::derivation::Derivation;
 use crate::edge::{Edge, Rule};
 use crate::peer::{EdgeEnd, Symbol};
-use crate::policy::{Allowed, Policy, Uncovered};
+use crate::policy::{Allowed, Policy, Reach, Uncovered};
 
 /// The most places that the evidence of a rule names.
 const MAX_PLACES: usize = 4;
+
+/// Some rules of a policy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rules {
+    /// All of them.
+    All,
+    /// Those that its boundary has for all pods.
+    OfBoundary,
+}
 
 /// The workload of a policy; `None` if a proposal cannot name it, as for the pods of operators.
 pub fn target(policy: &Policy<'_>) -> Option<TargetRef> {
@@ -52,8 +61,12 @@ pub fn declared(derivation: &Derivation<'_>, policy: &Policy<'_>) -> Option<Decl
 }
 
 /// The evidence for the rules of any policy, each entry with the peer of its rule.
-pub fn evidence<'a>(policy: &'a Policy<'_>) -> impl Iterator<Item = (&'a Target, RuleEvidence)> {
+pub fn evidence<'a>(
+    policy: &'a Policy<'_>,
+    rules: Rules,
+) -> impl Iterator<Item = (&'a Target, RuleEvidence)> {
     let all = policy.allowed.iter();
+    let all = all.filter(move |allowed| rules == Rules::All || allowed.reach != Reach::Workload);
     all.flat_map(|allowed| entries(allowed).into_iter().map(|entry| (&allowed.target, entry)))
 }
 
@@ -67,7 +80,7 @@ fn rules(allowed: &Allowed<'_>) -> Vec<DeclaredRule> {
 }
 
 fn entries(allowed: &Allowed<'_>) -> Vec<RuleEvidence> {
-    let Allowed { edge, peer, target } = allowed;
+    let Allowed { edge, peer, target, .. } = allowed;
     let is_extended = matches!(target, Target::Extended(_));
     let provenance = match peer {
         _ if edge.is_hint() => Provenance::Hint,

@@ -7,7 +7,7 @@ use netenf_learn::name::is_namespace_name;
 
 use super::{Compiler, Edges};
 use crate::edge::{Confidence, Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::peer::{EdgeEnd, Unknown, WorkloadId};
 use crate::port::Port;
 
@@ -32,6 +32,19 @@ impl Compiler<'_, '_> {
     ) {
         let workload =
             if let EdgeEnd::Workload(id) = own { self.inventory.workloads.get(id) } else { None };
+        let finding = match peer {
+            Unknown::Clients | Unknown::Unrendered(_) | Unknown::Replicas => finding,
+            // The unknown Service of a route may have pods behind the boundary.
+            Unknown::Host(_) if evidence.rule == Rule::Route => finding,
+            Unknown::Host(_) if finding.kind != FindingKind::Unreadable => {
+                let is_managed = workload.is_some_and(|workload| workload.is_managed);
+                finding.with_risk(if is_managed { Risk::Egress } else { Risk::None })
+            }
+            Unknown::Host(_)
+            | Unknown::Backends
+            | Unknown::CreatedPods
+            | Unknown::ScrapeTargets => finding.with_risk(Risk::UnknownServer),
+        };
         match workload.filter(|workload| workload.is_managed && !workload.document.is_test()) {
             Some(workload) => {
                 // No flag can accept it, so it is no hint.
@@ -73,10 +86,9 @@ impl Compiler<'_, '_> {
         gaps.map(|gap| gap.workload.namespace.clone())
     }
 
-    /// Returns the gaps that no intent closes: those that it reports, and those within an application.
+    /// Returns the gaps that no intent closes: those that the policies may cut, and the others.
     pub(crate) fn take_gaps(&mut self) -> (Edges, Edges) {
         let all = std::mem::take(&mut self.gaps);
-        let has_egress = self.options.default_deny.directions().contains(&Direction::Egress);
         let has_only_egress = self.options.default_deny.directions() == [Direction::Egress];
         let (mut reported, mut inner) = (Edges::new(), Edges::new());
         for gap in &all {
@@ -95,19 +107,18 @@ impl Compiler<'_, '_> {
             if self.share_answer(gap, &all) {
                 continue;
             }
-            let edges = if self.is_within_application(gap) {
-                &mut inner
-            } else {
+
+            let is_inside = self.is_within_application(gap);
+            if !is_inside {
                 self.findings.insert(gap.finding.clone());
-                &mut reported
-            };
+            }
+            let may_be_cut =
+                !is_inside && gap.finding.risk.matters(self.options, &self.applications);
+            let edges = if may_be_cut { &mut reported } else { &mut inner };
             let own = EdgeEnd::Workload(gap.workload.clone());
             let peer = EdgeEnd::Unknown(gap.peer.clone());
-            let key = match gap.peer {
-                _ if gap.peer.is_client() => (peer, own, gap.port),
-                _ if has_egress => (own, peer, gap.port),
-                _ => continue,
-            };
+            let key =
+                if gap.peer.is_client() { (peer, own, gap.port) } else { (own, peer, gap.port) };
             edges.entry(key).or_default().insert(gap.evidence.clone());
         }
         (reported, inner)
@@ -116,7 +127,10 @@ impl Compiler<'_, '_> {
     fn is_within_application(&self, gap: &Gap) -> bool {
         let is_whole = self.is_one_application(&gap.workload.namespace);
         match &gap.peer {
-            Unknown::Clients | Unknown::Replicas => !self.applications.is_empty(),
+            Unknown::Clients => {
+                !self.applications.is_empty() && !self.is_lone_server(&gap.workload)
+            }
+            Unknown::Replicas => !self.applications.is_empty(),
             Unknown::CreatedPods | Unknown::Unrendered(_) => is_whole,
             // A short name resolves in the pod's own namespace. A key may hold any address.
             Unknown::Host(name) => {
@@ -127,6 +141,28 @@ impl Compiler<'_, '_> {
             }
             Unknown::Backends | Unknown::ScrapeTargets => false,
         }
+    }
+
+    /// Whether a workload has a Service without a known client, and no other pod of its application
+    /// could be that client.
+    fn is_lone_server(&self, id: &WorkloadId) -> bool {
+        let is_other =
+            |other: &WorkloadId| other != id && !self.inventory.workloads[other].document.is_test();
+        let is_alone = self.applications.iter().any(|application| {
+            application.servers.contains(id)
+                && !application.has_created_pods
+                && !application.members.iter().any(is_other)
+        });
+        if !is_alone {
+            return false;
+        }
+
+        let server = EdgeEnd::Workload(id.clone());
+        !self.edges.iter().any(|((client, destination, _), evidence)| {
+            *destination == server
+                && !matches!(client, EdgeEnd::Workload(other) if !is_other(other))
+                && evidence.iter().any(|place| place.rule != Rule::Scrape)
+        })
     }
 
     /// Applies the answer of another workload that reads the same value. Returns whether there is one.

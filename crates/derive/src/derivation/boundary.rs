@@ -2,11 +2,18 @@
 
 use std::collections::BTreeSet;
 
+use netenf_analysis::boundary::Admission;
+use netenf_api::Direction;
+use netenf_policy::Selector;
+use netenf_proposals::backend::Target;
+use netenf_proposals::render::learned_direction;
+
 use super::Derivation;
 use crate::application::Application;
 use crate::edge::{Edge, Rule};
 use crate::options::Scope;
-use crate::peer::{EdgeEnd, WorkloadId, describe};
+use crate::peer::{EdgeEnd, Symbol, WorkloadId, describe};
+use crate::policy::{Policy, Reach};
 use crate::workload::Workload;
 
 /// The ports of SSH, mail and the web. On others, as for a database, a name often has a private address.
@@ -46,19 +53,27 @@ impl Derivation<'_> {
             && self.options.internet.iter().any(|name| name == "all")
     }
 
-    /// The workloads that a Service offers, and that no client outside their application may call. A
-    /// scraper is no such client.
-    pub fn closed_servers(&self) -> impl Iterator<Item = &WorkloadId> {
-        let crossing = self.edges.iter().filter(|edge| {
-            !self.applications.is_empty()
-                && !edge.is_dns()
+    /// The workloads behind a boundary that a Service offers, and that no client outside may call.
+    /// Those without any known client come first. A scraper, a test and a replica are no clients.
+    pub fn closed_servers(&self) -> Vec<EdgeEnd> {
+        let calls = self.edges.iter().filter(|edge| {
+            edge.source != edge.destination
                 && self.is_accepted(edge)
-                && !edge.has_rule(Rule::Scrape)
-                && !self.needs_no_boundary_rule(edge)
+                && !self.is_of_test(edge)
+                && edge.evidence.iter().any(|evidence| evidence.rule != Rule::Scrape)
         });
-        let called: BTreeSet<&EdgeEnd> = crossing.map(|edge| &edge.destination).collect();
-        let servers = self.applications.iter().flat_map(|application| &application.servers);
-        servers.filter(move |id| !called.contains(&EdgeEnd::Workload((*id).clone())))
+        let crossing = calls.clone().filter(|edge| !self.needs_no_boundary_rule(edge));
+        let admitting: BTreeSet<_> = crossing.map(|edge| &edge.destination).collect();
+        let called: BTreeSet<_> = calls.map(|edge| &edge.destination).collect();
+
+        let bounded = self.applications.iter().flat_map(|application| {
+            let servers = application.servers.iter();
+            servers.filter(|id| !application.leaves_out(&self.workloads[*id], Direction::Ingress))
+        });
+        let mut servers: Vec<_> = bounded.map(|id| EdgeEnd::Workload(id.clone())).collect();
+        servers.retain(|server| !admitting.contains(server));
+        servers.sort_by_key(|server| called.contains(server));
+        servers
     }
 
     /// An entry of [`Options::internet`](crate::Options::internet) that names no workload.
@@ -88,6 +103,37 @@ impl Derivation<'_> {
                 || self.is_inside(&edge.destination, &edge.source)
                 || (is_to_public_host(edge)
                     && (self.has_internet(&edge.source) || !self.is_accepted(edge))))
+    }
+
+    /// Turns the rules of a workload into those of its boundary. Returns whether it is behind one.
+    pub(crate) fn admit(&self, policy: &mut Policy<'_>) -> bool {
+        let Some(application) = self.application_of(policy.workload) else { return true };
+        let direction = learned_direction(policy.direction);
+
+        policy.allowed.retain_mut(|allowed| {
+            if *allowed.peer == EdgeEnd::Symbol(Symbol::Dns) {
+                allowed.reach = Reach::Boundary;
+                return true;
+            }
+            let Target::Pods(namespace, pods) = allowed.target.clone() else { return true };
+            let is_discovering = || {
+                let has_rule = |rule| allowed.edge.has_rule(rule);
+                !pods.is_empty() && (has_rule(Rule::Route) || has_rule(Rule::Scrape))
+            };
+            match Admission::of(&application.namespace, direction, Some(&namespace), is_discovering)
+            {
+                // In a shared namespace, the pods of other applications get exceptions.
+                Admission::Inside => return !application.is_namespace(),
+                Admission::Exception => {}
+                Admission::AllPorts => allowed.reach = Reach::AllPorts,
+                Admission::Namespace(name) => {
+                    allowed.reach = Reach::Boundary;
+                    allowed.target = Target::Pods(name.into(), Selector::default());
+                }
+            }
+            true
+        });
+        !application.leaves_out(policy.workload, policy.direction)
     }
 
     /// Whether `own` is a workload, and all of `peer` is in its application.

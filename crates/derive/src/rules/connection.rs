@@ -9,15 +9,15 @@ use crate::address::{self, Address};
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::json::Fields as _;
 use crate::key::Key;
 use crate::peer::{EdgeEnd, Symbol, Unknown, is_domain_name};
 use crate::port::Port;
 use crate::setting::{self, NODE_HOST, Setting};
-use crate::workload::Workload;
+use crate::workload::{Origin, Workload};
 
-mod missing;
+pub(super) mod missing;
 mod node;
 mod service;
 
@@ -135,11 +135,21 @@ pub(super) fn report_unread(compiler: &mut Compiler<'_, '_>) {
         };
         for address in settings.iter().flat_map(dialed_addresses) {
             let host = compiler.resolve(&address.host, &document.namespace);
-            if matches!(host, Host::Service { is_qualified, .. } if is_qualified || address.scheme.is_some())
+            if let Host::Service { service, is_qualified } = host
+                && (is_qualified || address.scheme.is_some())
             {
+                // Pods read the ConfigMaps of their namespace, and an operator runs anywhere.
+                let is_local =
+                    document.is("", "ConfigMap") && service.namespace == document.namespace;
+                let risk = match service.origin {
+                    Origin::Cluster => Risk::Egress,
+                    _ if is_local => Risk::Inside,
+                    Origin::Manifest | Origin::Operand | Origin::Service => Risk::Any,
+                };
                 let message =
                     format!("it names {}, but no known workload reads it", address.describe());
-                let finding = Finding::new(FindingKind::Undeclared, document.describe(), message);
+                let finding = Finding::new(FindingKind::Undeclared, document.describe(), message)
+                    .with_risk(risk);
                 compiler.findings.insert(
                     finding.about(address.describe(), "declare the client in a NetworkIntent"),
                 );
@@ -366,7 +376,7 @@ fn add_outside(
             let finding = Finding::new(FindingKind::Undeclared, source, message)
                 .about(&evidence.matched, "declare it in an intent");
             if evidence.confidence == Confidence::Hint {
-                compiler.findings.insert(finding);
+                compiler.findings.insert(finding.with_risk(Risk::None));
             } else {
                 compiler.add_gap(
                     source,

@@ -2,16 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use netenf_api::metadata::APPLICATION_LABEL;
-use netenf_objects::index::is_written_by_us;
 use netenf_objects::{Language, Plugin};
 use netenf_policy::Protocol;
 
 use crate::compiler::Compiler;
-use crate::edge::Confidence;
-use crate::finding::{Finding, FindingKind};
+use crate::edge::{Confidence, Rule};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
-use crate::json::Fields as _;
 use crate::options::{DefaultDeny, Scope};
 use crate::peer::{EdgeEnd, Symbol, describe};
 use crate::workload::{Origin, Workload};
@@ -26,14 +23,21 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
             }
         };
         if let Some((kind, message)) = finding {
-            compiler.report(kind, describe(&workload.id), message);
+            let finding = Finding::new(kind, describe(&workload.id), message);
+            // A boundary around the whole namespace needs no label for the inside.
+            let is_covered =
+                kind == FindingKind::NoSelector && !has_outside_client(compiler, workload);
+            compiler.findings.insert(if is_covered {
+                finding.with_risk(Risk::UnknownServer)
+            } else {
+                finding
+            });
         }
     }
-    report_widened(compiler);
     for document in inventory.of_kind("ServiceEntry") {
         let message =
             "no rule is derived from a ServiceEntry; declare the clients of its hosts in an intent";
-        compiler.report(FindingKind::Unsupported, document.describe(), message);
+        compiler.report_risk(Risk::Egress, FindingKind::Unsupported, document.describe(), message);
     }
     if !enforcer.blocks_match_nodes
         && enforcer.language == Language::NetworkPolicy
@@ -47,6 +51,28 @@ pub(super) fn report(compiler: &mut Compiler<'_, '_>, enforcer: Plugin) {
     }
     let findings = check_edges(compiler, enforcer);
     compiler.findings.extend(findings);
+    remove_answered(compiler);
+}
+
+fn remove_answered(compiler: &mut Compiler<'_, '_>) {
+    let Compiler { findings, edges, ignored, .. } = compiler;
+    findings.retain(|finding| {
+        let Some((id, symbol)) = &finding.answer else { return true };
+        let ends = [EdgeEnd::Workload(id.clone()), EdgeEnd::Symbol(*symbol)];
+        let mut intended = edges.iter().filter(|((client, server, _), _)| {
+            ends.contains(client) && ends.contains(server) && client != server
+        });
+        !ignored.contains(&(id.clone(), symbol.name().to_owned()))
+            && !intended
+                .any(|(_, evidence)| evidence.iter().any(|place| place.rule == Rule::Intent))
+    });
+}
+
+fn has_outside_client(compiler: &Compiler<'_, '_>, workload: &Workload<'_>) -> bool {
+    compiler.edges.keys().any(|(client, server, _)| {
+        matches!(server, EdgeEnd::Workload(id) if *id == workload.id)
+            && !matches!(client, EdgeEnd::Workload(id) if id.namespace == workload.id.namespace)
+    })
 }
 
 /// What a pod of `helm test` lacks blocks no traffic of the application.
@@ -57,36 +83,10 @@ pub(super) fn lower_findings_of_tests(compiler: &mut Compiler<'_, '_>) {
     let grave = compiler
         .findings
         .extract_if(.., |finding| finding.kind.is_grave() && tests.contains(&finding.subject));
-    let lowered: Vec<_> =
-        grave.map(|finding| Finding { kind: FindingKind::Foreign, ..finding }).collect();
+    let lowered: Vec<_> = grave
+        .map(|finding| Finding { kind: FindingKind::Foreign, risk: Risk::None, ..finding })
+        .collect();
     compiler.findings.extend(lowered);
-}
-
-/// Reports the policies whose pods get the open inside too, since policies add up.
-fn report_widened(compiler: &mut Compiler<'_, '_>) {
-    let inventory = compiler.inventory;
-    for policy in inventory.known("NetworkPolicy").chain(inventory.known("CiliumNetworkPolicy")) {
-        let mut applications = compiler
-            .applications
-            .iter()
-            .filter(|application| application.namespace == policy.namespace);
-        let value = &policy.value;
-        let selects_members = applications.any(|application| {
-            let pods = value
-                .selector("spec.podSelector")
-                .or(value.selector("spec.endpointSelector"))
-                .unwrap_or_default();
-            application.members.iter().any(|id| pods.matches(&inventory.workloads[id].labels))
-        });
-        if selects_members
-            && value["metadata"]["labels"][APPLICATION_LABEL].is_null()
-            && !is_written_by_us(value)
-        {
-            let message =
-                "it no longer limits connections within the application, since policies add up";
-            compiler.report(FindingKind::Unsupported, policy.describe(), message);
-        }
-    }
 }
 
 /// Reports a running workload that an application takes in.
@@ -101,7 +101,7 @@ fn check_neighbor(
     Some((
         kind,
         format!(
-            "it runs in the cluster and is not in the manifests, so it becomes a part of {name} and cannot cross that boundary"
+            "it runs in the cluster and is not in the manifests, so it becomes a part of {name} and cannot cross that boundary; add its manifest, or add --running"
         ),
     ))
 }
@@ -142,7 +142,7 @@ fn check_workload(
         {
             (
                 FindingKind::Isolated,
-                "it runs in the cluster and is not in the manifests, so default-deny blocks it unless other policies allow its traffic",
+                "it runs in the cluster and is not in the manifests, so default-deny blocks it unless other policies allow its traffic; add its manifest",
             )
         }
         Origin::Cluster | Origin::Service => return None,
@@ -194,14 +194,16 @@ fn check_edges(compiler: &Compiler<'_, '_>, enforcer: Plugin) -> BTreeSet<Findin
             Some(port) if port.end().is_some() && !enforcer.has_port_ranges => "port ranges",
             _ => continue,
         };
-        report(
-            FindingKind::Unsupported,
-            source,
-            format!(
-                "{} does not enforce {missing} by default, which the rule for {server} has",
-                enforcer.name
-            ),
+        let risk = match workload(source).zip(workload(server)) {
+            _ if !is_managed(server) => Risk::Egress,
+            Some((client, server)) if client.id.namespace == server.id.namespace => Risk::Inside,
+            Some(_) | None => Risk::Any,
+        };
+        let message = format!(
+            "{} does not enforce {missing} by default, which the rule for {server} has",
+            enforcer.name
         );
+        findings.insert(Finding::new(FindingKind::Unsupported, source, message).with_risk(risk));
     }
     findings
 }

@@ -7,7 +7,7 @@ use super::{ingress_controller, role_binding};
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol, Unknown};
@@ -120,7 +120,7 @@ fn add_backends(compiler: &mut Compiler<'_, '_>, workload: &Workload<'_>, bindin
     }
     if has_edge(compiler, Rule::Route, is_source) {
         let message = "it can reach only the backends of the routes in the manifests; declare others in an intent";
-        return compiler.report(FindingKind::Dynamic, &own, message);
+        return compiler.report_risk(Risk::Egress, FindingKind::Dynamic, &own, message);
     }
     let message = "it serves routes and can reach no backend; add the routes with their Services, \
                    or declare all-pods in an intent";

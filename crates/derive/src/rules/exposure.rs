@@ -5,7 +5,7 @@ use netenf_objects::Language;
 use crate::cilium;
 use crate::compiler::Compiler;
 use crate::edge::{Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol, parse_block};
 use crate::port::Port;
@@ -95,10 +95,18 @@ fn report_hidden_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
         && service.document.value.at(TRAFFIC_POLICY) != "Local"
         && !cilium::is_base_of(compiler.enforcer)
     {
-        let message = "nodes may replace the addresses of its clients with their own; \
-                       set externalTrafficPolicy: Local, or declare nodes in an intent";
-        compiler.report(FindingKind::Unsupported, service.describe(), message);
+        report_replaced_addresses(compiler, service, "clients");
     }
+}
+
+fn report_replaced_addresses(compiler: &mut Compiler<'_, '_>, service: &Service<'_>, whose: &str) {
+    let message = format!(
+        "nodes may replace the addresses of its {whose} with their own; \
+         set externalTrafficPolicy: Local, or declare nodes in an intent"
+    );
+    let finding = Finding::new(FindingKind::Unsupported, service.describe(), message);
+    let findings = service.backends.iter().map(|id| finding.clone().answered_by(id, Symbol::Nodes));
+    compiler.findings.extend(findings);
 }
 
 fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>) -> Vec<EdgeEnd> {
@@ -126,9 +134,7 @@ fn load_balancer_clients(compiler: &mut Compiler<'_, '_>, service: &Service<'_>)
     if document.value.at(TRAFFIC_POLICY) != "Local"
         && compiler.enforcer.language != Language::Cilium
     {
-        let message = "nodes may replace the addresses of its source ranges with their own; \
-                       set externalTrafficPolicy: Local, or declare nodes in an intent";
-        compiler.report(FindingKind::Unsupported, service.describe(), message);
+        report_replaced_addresses(compiler, service, "source ranges");
     }
     let mut clients = Vec::new();
     for range in ranges {

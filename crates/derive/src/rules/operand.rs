@@ -7,7 +7,7 @@ use super::{intent, role_binding};
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{FindingKind, Risk};
 use crate::json::Fields as _;
 use crate::operand::{OperandKind, OperandPods, fill};
 use crate::peer::EdgeEnd;
@@ -101,7 +101,8 @@ fn add_operator(
     if operators.is_empty() && !(pods.from_operator.is_empty() && pods.to_operator.is_empty()) {
         let message =
             "its operator is unknown and gets no rule; add its manifest or the cluster's objects";
-        compiler.report(FindingKind::Undeclared, own, message);
+        let risk = if pods.from_operator.is_empty() { Risk::Egress } else { Risk::Any };
+        compiler.report_risk(risk, FindingKind::Undeclared, own, message);
     }
 }
 
@@ -125,7 +126,7 @@ fn add_fields<'a>(compiler: &mut Compiler<'a, '_>, pods: &OperandPods, workload:
                 let message = format!(
                     "Secret {name} is not in the manifests, so addresses in it get no rule"
                 );
-                compiler.report(FindingKind::Unreadable, &own, message);
+                compiler.report_risk(Risk::UnknownServer, FindingKind::Unreadable, &own, message);
             }
         }
     }

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, Symbol};
@@ -30,7 +30,11 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         let message = format!(
             "ServiceAccount {account} {cause}, so the API server gets no rule; declare apiserver in an intent if it is needed"
         );
-        compiler.report(kind, EdgeEnd::Workload(workload.id.clone()), message);
+        let finding = Finding::new(kind, EdgeEnd::Workload(workload.id.clone()), message);
+        let risk = if kind.is_grave() { Risk::Egress } else { Risk::None };
+        compiler
+            .findings
+            .insert(finding.with_risk(risk).answered_by(&workload.id, Symbol::ApiServer));
     }
 }
 

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use netenf_api::Direction;
 use serde_json::Value;
 
 use super::ingress_controller;
@@ -10,7 +9,7 @@ use crate::address;
 use crate::compiler::{Compiler, Host};
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
 use crate::peer::EdgeEnd;
@@ -86,7 +85,7 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
 /// Reports the calls to a host of the routes. The internet, which a boundary can open, has neither
 /// the controller's pods nor a private address.
 pub(super) fn report_own_hosts(compiler: &mut Compiler<'_, '_>) {
-    if !compiler.options.default_deny.directions().contains(&Direction::Egress) {
+    if !compiler.options.closes_egress() {
         return;
     }
     for (client, host) in std::mem::take(&mut compiler.own_host_clients) {
@@ -285,6 +284,6 @@ fn report_mesh_route(compiler: &mut Compiler<'_, '_>, route: &Document) {
         destinations(route).into_iter().map(|(_, host, _)| first_part(&host)).chain(backends);
     for host in hosts.filter(|host| !own.contains(host)) {
         let message = format!("it sends clients in the mesh to {host}; declare them in an intent");
-        compiler.report(FindingKind::Undeclared, route.describe(), message);
+        compiler.report_risk(Risk::Inside, FindingKind::Undeclared, route.describe(), message);
     }
 }

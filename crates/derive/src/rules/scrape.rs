@@ -9,7 +9,7 @@ use super::connection::{self, Reader};
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::FindingKind;
+use crate::finding::{FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::{Fields as _, to_text};
 use crate::peer::{EdgeEnd, Symbol};
@@ -195,7 +195,7 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &EdgeEnd, monitor: 
         if let Some(name) = endpoint.text("port").filter(|name| !services.is_empty() && lacks(name))
         {
             let message = format!("none of its Services has a port named {name}");
-            compiler.report(FindingKind::Dangling, monitor.describe(), message);
+            compiler.report_risk(Risk::None, FindingKind::Dangling, monitor.describe(), message);
         }
         for service in &services {
             let evidence = Evidence::new(Rule::Scrape, monitor, &path).matching(service.describe());
@@ -215,7 +215,7 @@ fn add_services<'a>(compiler: &mut Compiler<'a, '_>, server: &EdgeEnd, monitor: 
     }
     if services.is_empty() {
         let message = "it selects no known Service; add the cluster's objects, or declare its targets in an intent";
-        compiler.report(FindingKind::Dangling, monitor.describe(), message);
+        compiler.report_risk(Risk::Egress, FindingKind::Dangling, monitor.describe(), message);
     }
 }
 
@@ -237,7 +237,12 @@ fn add_addresses<'a>(
     }
     if monitor.kind() == "Probe" {
         let message = "the connections of its prober get no rule; declare them in an intent";
-        compiler.report(FindingKind::Undeclared, monitor.describe(), message);
+        compiler.report_risk(
+            Risk::UnknownServer,
+            FindingKind::Undeclared,
+            monitor.describe(),
+            message,
+        );
     }
 }
 

@@ -12,7 +12,7 @@ use serde_json::Value;
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
 use crate::peer::{EdgeEnd, parse_block};
@@ -90,7 +90,8 @@ fn report_wide(compiler: &mut Compiler<'_, '_>, policy: &Document, rule: &Value,
     });
     let Some(peer) = wide.or(peers.is_empty().then_some("anywhere")) else { return };
     let message = format!("it allows traffic {field} {peer}, whatever is derived");
-    let finding = Finding::new(FindingKind::Broad, policy.describe(), message);
+    let finding =
+        Finding::new(FindingKind::Broad, policy.describe(), message).with_risk(Risk::Opening);
     compiler.findings.insert(
         finding.about(format!("{field} {peer}"), "remove it if the derived policies are to decide"),
     );

@@ -8,7 +8,7 @@ use netenf_policy::Labels;
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Confidence, Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::json::Fields as _;
 use crate::key::Key;
 use crate::options::{Hints, UnknownClients};
@@ -110,7 +110,7 @@ fn add_ports(
         match &client {
             Some(client) => {
                 compiler.add(client, &server, Some(*port), &evidence);
-                compiler.findings.insert(finding.clone());
+                compiler.findings.insert(finding.clone().with_risk(Risk::None));
             }
             None => {
                 compiler.add_gap(

@@ -8,7 +8,7 @@ use netenf_learn::name::is_namespace_name;
 use crate::compiler::Compiler;
 use crate::document::Document;
 use crate::edge::{Evidence, Rule};
-use crate::finding::{Finding, FindingKind};
+use crate::finding::{Finding, FindingKind, Risk};
 use crate::inventory::Inventory;
 use crate::json::Fields as _;
 use crate::options::{DefaultDeny, Scope};
@@ -195,11 +195,13 @@ fn report_unknown_pods(compiler: &mut Compiler<'_, '_>, denied: &BTreeSet<&Arc<s
         let has_pods = POD_FIELDS.iter().any(|field| !document.value["spec"].at(field).is_null());
         let kind = if has_pods { FindingKind::Isolated } else { FindingKind::Undeclared };
         let message = if compiler.is_one_application(&document.namespace) {
-            "its operator may create pods, which reach neither it nor the API server; describe them in an OperandTable"
+            "its operator may create pods, which get no rules for it or for the API server; describe them in an OperandTable"
         } else {
             "its operator may create pods, which get no rules; describe them in an OperandTable"
         };
-        compiler.report(kind, document.describe(), message);
+        // An operator usually calls the pods that it creates.
+        let risk = if has_pods { Risk::Any } else { Risk::Egress };
+        compiler.report_risk(risk, kind, document.describe(), message);
     }
 }
 

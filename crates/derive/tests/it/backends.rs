@@ -103,7 +103,7 @@ fn a_policy_lists_what_it_has_no_rule_for() {
 #[rstest]
 #[case(Tool::Helm, "helm.sh/hook", "pre-install,pre-upgrade,pre-rollback", Value::Null)]
 #[case(Tool::ArgoCd, "argocd.argoproj.io/hook", "PreSync", json!("-1000"))]
-fn both_ends_of_a_hook_get_its_rules_first_and_lose_them_afterwards(
+fn each_policy_has_a_copy_while_the_hooks_run(
     #[case] tool: Tool,
     #[case] key: &str,
     #[case] hook: &str,
@@ -115,24 +115,17 @@ fn both_ends_of_a_hook_get_its_rules_first_and_lose_them_afterwards(
     );
     let objects = with(&(job + &web("X", "db:80") + &DB), "", &CALICO, |it| {
         let mut objects = objects(it, Language::NetworkPolicy);
-        let isolated =
-            delivery::annotate(it, &it.policies(Language::NetworkPolicy), &mut objects, tool);
-        assert_eq!(
-            isolated.iter().map(ToString::to_string).collect::<Vec<_>>(),
-            ["shop/deployment/db"]
-        );
+        delivery::annotate(it, &mut objects, tool);
         objects
     });
     let hooks: Vec<&Value> =
         objects.iter().filter(|it| it["metadata"]["annotations"][key] == hook).collect();
-    assert_eq!(
-        hooks.iter().map(|it| &it["metadata"]["name"]).collect::<Vec<_>>(),
-        ["deployment-db-ingress-hook", "job-migrate-egress-hook"]
-    );
-    let rules = hooks[0]["spec"]["ingress"].as_array().unwrap();
-    let clients: Vec<_> =
-        rules.iter().map(|rule| &rule["from"][0]["podSelector"]["matchLabels"]["app"]).collect();
-    assert_eq!(clients, ["migrate"]);
+    let originals = objects
+        .iter()
+        .filter(|object| !hooks.contains(object) && object["metadata"]["name"] != "default-deny");
+    let specs: Vec<_> = originals.map(|object| &object["spec"]).collect();
+    assert_eq!(hooks.iter().map(|hook| &hook["spec"]).collect::<Vec<_>>(), specs);
+    assert_eq!(hooks.len(), 6);
     let deletion = &hooks[0]["metadata"]["annotations"][format!("{key}-delete-policy")];
     assert_eq!(
         deletion.as_str().unwrap().to_lowercase().replace('-', ""),

@@ -1,9 +1,8 @@
 //! What Cilium needs beyond a NetworkPolicy, since it matches identities and not addresses.
 
-use netenf_derive::backend::delivery::{self, Tool};
 use netenf_derive::{Derivation, Language, Options, Symbol, backend};
 use rstest::rstest;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::manifest::*;
 
@@ -117,30 +116,6 @@ fn no_rule_has_a_label_that_it_ignores(#[case] labels: &str, #[case] expected: &
         )),
         expected
     );
-}
-
-#[test]
-fn the_policy_for_a_hook_isolates_no_server() {
-    let job = with_metadata(
-        &workload("Job", "migrate", "args: ['db:5432']", ""),
-        "annotations: {helm.sh/hook: pre-upgrade}",
-    );
-    with(&(job + &DB), "", &enforced_by("cilium"), |derivation| {
-        let mut objects = objects(derivation, Language::Cilium);
-        let isolated = delivery::annotate(
-            derivation,
-            &derivation.policies(Language::Cilium),
-            &mut objects,
-            Tool::Helm,
-        );
-        let hook = objects
-            .iter()
-            .find(|object| object["metadata"]["name"] == "deployment-db-ingress-hook");
-        assert_eq!(
-            (&hook.unwrap()["spec"]["enableDefaultDeny"], isolated),
-            (&json!({"ingress": false}), vec![])
-        );
-    });
 }
 
 #[rstest]

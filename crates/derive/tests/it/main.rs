@@ -2,7 +2,6 @@
 #![expect(clippy::panic, clippy::unwrap_used, reason = "helpers of tests fail as tests do")]
 #![expect(clippy::disallowed_types, reason = "the interpreter is the independent judge")]
 
-mod audit;
 mod backends;
 mod cilium;
 mod connections;

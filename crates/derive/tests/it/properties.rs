@@ -3,10 +3,8 @@
 use std::collections::BTreeSet;
 
 use netenf_api::Direction;
-use netenf_derive::audit::{audit, denials};
-use netenf_derive::{
-    Derivation, EdgeEnd, Hints, Language, Options, UnknownClients, audit as model,
-};
+use netenf_derive::verdicts::{self, denials};
+use netenf_derive::{Derivation, EdgeEnd, Hints, Language, Options, UnknownClients};
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{Policies, TransportSet};
 use proptest::prelude::*;
@@ -122,7 +120,7 @@ fn denied(derivation: &Derivation<'_>, objects: &[Value]) -> Vec<Vec<Direction>>
     derivation
         .edges
         .iter()
-        .map(|edge| denials(derivation, &policies, edge, &mut [].into()).unwrap())
+        .map(|edge| denials(derivation, &policies, edge).unwrap())
         .filter(|it| !it.is_empty())
         .collect()
 }
@@ -140,7 +138,7 @@ fn allowed(manifests: &str, hints: Hints, unknown_clients: UnknownClients) -> Ve
         let pods: Vec<_> = derivation
             .workloads
             .values()
-            .map(|workload| model::pod(derivation, workload))
+            .map(|workload| verdicts::pod(derivation, workload))
             .collect();
         let mut all = Vec::new();
         for (client, server) in
@@ -171,9 +169,23 @@ proptest! {
     #[test]
     fn the_policies_allow_the_edges_and_nothing_else(calls in calls()) {
         with(&application(&calls).concat(), "", &CALICO, |it| {
-            let model = to_model(&objects(it, Language::NetworkPolicy));
-            let audit = audit(it, &crate::evaluator(&model));
-            assert_eq!((audit.blocked, audit.undeclared, audit.unchecked), (vec![], vec![], vec![]));
+            let objects = objects(it, Language::NetworkPolicy);
+            assert_eq!(denied(it, &objects).len(), 0);
+
+            let model = to_model(&objects);
+            let policies = Policies::new(&model);
+            for client in it.workloads.values() {
+                for server in it.workloads.values().filter(|server| server.id != client.id) {
+                    let ends = [client, server].map(|end| EdgeEnd::Workload(end.id.clone()));
+                    let edges = it.edges.iter().filter(|edge| edge.source == ends[0] && edge.destination == ends[1]);
+                    let declared = edges.fold(TransportSet::default(), |all, edge| all.union(&verdicts::to_set(edge.port)));
+
+                    let [from, to] = [client, server].map(|end| verdicts::pod(it, end));
+                    for direction in netenf_policy::Direction::BOTH {
+                        assert_eq!(allowed_transports(&policies.transport_decisions(direction, &from, &to)), declared);
+                    }
+                }
+            }
         });
     }
 

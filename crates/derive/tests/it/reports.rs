@@ -1,7 +1,7 @@
 //! Small applications in `tests/testdata/derive`, each of which stands for a way to install software.
 #![expect(clippy::disallowed_methods, reason = "the inputs are files")]
 
-use netenf_derive::audit::audit;
+use netenf_derive::verdicts::denials;
 use netenf_derive::{Derivation, Hints, Language, Options, Symbol, UnknownClients};
 use rstest::rstest;
 
@@ -134,18 +134,15 @@ fn accepted_hints_hide_no_port_without_a_client() {
 }
 
 #[rstest]
-#[case::two_jobs("two-jobs", 0)]
-#[case::bare_cronjob("bare-cronjob", 0)]
-#[case::namespace_answer("namespace-answer", 0)]
-#[case::foreign_db("foreign-db", 2)]
-fn an_audit_of_the_own_policies_lists_only_the_gaps(#[case] name: &str, #[case] unchecked: usize) {
+fn the_policies_allow_each_declared_connection(
+    #[values("two-jobs", "bare-cronjob", "namespace-answer", "foreign-db")] name: &str,
+) {
     check(name, &CALICO, |derivation| {
         let model = to_model(&objects(derivation, Language::NetworkPolicy));
-        let audit = audit(derivation, &crate::evaluator(&model));
-        assert_eq!(
-            (audit.blocked, audit.undeclared, audit.unchecked.len()),
-            (vec![], vec![], unchecked)
-        );
+        let evaluator = crate::evaluator(&model);
+        for edge in derivation.edges.iter().filter(|edge| derivation.is_accepted(edge)) {
+            assert_eq!(denials(derivation, &evaluator, edge), Some(Vec::new()), "{edge}");
+        }
     });
 }
 

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use netenf_derive::{
-    Derivation, Documents, EdgeEnd, Hints, Language, Options, Rule, Symbol, audit, derive,
+    Derivation, Documents, EdgeEnd, Hints, Language, Options, Rule, Symbol, derive, verdicts,
 };
 use netenf_objects::object::Detail;
 use netenf_policy::Policy;
@@ -202,10 +202,13 @@ fn the_policies_of_every_set_allow_each_edge_that_is_not_uncovered() {
         let (model, policies) = (ours(&derivation), derivation.policies(Language::NetworkPolicy));
         let uncovered: Vec<_> =
             policies.iter().flat_map(|policy| &policy.uncovered).map(|item| item.edge).collect();
-        let audit = audit::audit(&derivation, &crate::evaluator(&model));
-        let blocked = audit.blocked.iter().filter(|(edge, _)| !uncovered.contains(edge));
+        let evaluator = crate::evaluator(&model);
+        let blocked = derivation.edges.iter().filter(|edge| {
+            let denials = verdicts::denials(&derivation, &evaluator, edge);
+            !uncovered.contains(edge) && denials.is_some_and(|directions| !directions.is_empty())
+        });
         assert_eq!(
-            blocked.map(|(edge, _)| edge.to_string()).collect::<Vec<_>>(),
+            blocked.map(ToString::to_string).collect::<Vec<_>>(),
             [""; 0],
             "{}",
             input.display()

@@ -138,13 +138,19 @@ impl LogsService for Receiver {
                     self.heartbeats.lock().await.add(node, Instant::now());
                     continue;
                 }
+                let is_of_source = origin.is_ok();
                 let flow = origin.and_then(|()| decoder.decode(line, &self.output));
                 is_any_accepted |= flow.is_ok();
                 match flow {
                     Ok(Some(flow)) => permit.send(Record::Flow(flow).into()),
                     Ok(None) => {}
                     Err(cause) => {
-                        self.output.count_unreadable(&cause);
+                        // Any pod can print a line, which must not stop the preflights of others.
+                        if is_of_source {
+                            self.output.count_unreadable(&cause);
+                        } else {
+                            self.output.count_unused(&cause);
+                        }
                         rejected.rejected_log_records += 1;
                         rejected.error_message = cause;
                     }

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::sync::Arc;
+use std::time::SystemTime;
 
+use netenf_learn::Timestamp;
 use netenf_tls::TlsError;
 use tokio::sync::{mpsc, watch};
 
@@ -74,6 +76,8 @@ pub struct Counts {
     pub unreadable: u64,
     /// What is wrong with the latest of them.
     pub unreadable_sample: String,
+    /// When the last of them arrived that the source itself wrote, so that it may have been a flow.
+    pub last_unreadable: Option<Timestamp>,
     /// The nodes whose log shipper has sent a heartbeat in the last seconds.
     pub heartbeat_nodes: Arc<BTreeSet<Arc<str>>>,
 }
@@ -101,8 +105,14 @@ impl Output {
         self.state.send_replace(state);
     }
 
-    /// Counts a record that cannot be understood. The 1st, 2nd, 4th and so on are logged.
+    /// Counts a record of the source that cannot be understood.
     pub(super) fn count_unreadable(&self, cause: &dyn fmt::Display) {
+        self.counts.send_modify(|counts| counts.last_unreadable = Some(SystemTime::now().into()));
+        self.count_unused(cause);
+    }
+
+    /// Counts a record that is not used, whoever wrote it. The 1st, 2nd, 4th and so on are logged.
+    pub(super) fn count_unused(&self, cause: &dyn fmt::Display) {
         self.counts.send_modify(|counts| {
             counts.unreadable += 1;
             counts.unreadable_sample = cause.to_string();

@@ -104,6 +104,11 @@ impl InputReader {
         self.documents.as_ref().map_or(self.lines.number, |documents| documents.number)
     }
 
+    /// Whether the end of the input, and not a line end, has ended the last part.
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.lines.is_exhausted()
+    }
+
     /// The text that `text` refers to.
     #[inline]
     pub(super) fn text(&self, text: &TextRef) -> &[u8] {

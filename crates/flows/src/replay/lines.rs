@@ -91,6 +91,11 @@ impl LineReader {
         self.ahead.as_mut()?.take(&self.buffer[line.clone()], self.unread.end - line.start)
     }
 
+    /// Whether the end of the stream, and not a line end, has ended the last text.
+    pub(super) fn is_exhausted(&self) -> bool {
+        self.is_at_end && self.unread.is_empty()
+    }
+
     /// The bytes in a range of the buffer.
     #[inline]
     pub(super) fn bytes(&self, range: Range<usize>) -> &[u8] {

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::sync::Arc;
 
+use super::TRUNCATED;
 use crate::{Content, Format};
 
 /// The location of a record.
@@ -39,9 +40,6 @@ pub struct Summary {
     pub bad: u64,
     /// The first line that could not be decoded, and what is wrong with it.
     pub first_bad: Option<(Location, String)>,
-    /// The inputs that are cut off after that line, in the same form. Each counts as one bad line,
-    /// however much is missing.
-    pub later_truncations: Vec<(Location, &'static str)>,
     /// The inputs that were opened, in order.
     pub inputs: Vec<InputSummary>,
 }
@@ -59,6 +57,12 @@ pub struct InputSummary {
     pub first_line: u64,
     /// Whether the rest was skipped because none of its first lines has a known format.
     pub is_abandoned: bool,
+    /// How many of its bad lines may have been flows. The others are foreign text, or `cut_off`.
+    pub unreadable: u64,
+    /// The number of the first such line, and what is wrong with it.
+    pub first_unreadable: Option<(u64, String)>,
+    /// The line in which it ends too early, as it does while the recorder still writes.
+    pub cut_off: Option<u64>,
 }
 
 // === impl Location ===
@@ -69,11 +73,37 @@ impl fmt::Display for Location {
     }
 }
 
+// === impl InputSummary ===
+
+impl InputSummary {
+    /// Why flows of this input may be missing; `None` if it was read. An input that ends too early
+    /// is only a shorter recording, unless it has nothing else.
+    pub fn problem(&self) -> Option<String> {
+        if let Some((line, reason)) = &self.first_unreadable {
+            return Some(match self.unreadable {
+                1 => format!("line {line}: {reason}"),
+                count => format!("{count} lines, such as line {line}: {reason}"),
+            });
+        }
+        match self.content.as_ref()? {
+            Content::Empty => self.cut_off.map(|_| TRUNCATED.to_owned()),
+            // A log may have only lines about other things.
+            _ if self.format.is_some_and(|format| format.is_log) => None,
+            content => Some(format!("it has no flows, and begins like {content}")),
+        }
+    }
+}
+
 // === impl Summary ===
 
 impl Summary {
     /// The number of lines that could be decoded, whether they are about flows or not.
     pub const fn decoded(&self) -> u64 {
         self.records + self.ignored
+    }
+
+    /// The number of bad lines that may have been flows.
+    pub fn unreadable(&self) -> u64 {
+        self.inputs.iter().map(|input| input.unreadable).sum()
     }
 }

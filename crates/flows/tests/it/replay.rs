@@ -31,6 +31,28 @@ fn counts_every_line_once() {
     assert_eq!(reason, "not a record of Hubble: it looks like plain text: nonsense");
 }
 
+#[rstest]
+#[case::message_of_the_recorder("time=\"10:00\" level=warning msg=\"reconnecting\"\n", 0, None)]
+#[case::other_event("{\"level\":\"info\",\"msg\":\"started\"}\n", 0, None)]
+#[case::still_written(&HUBBLE[..40], 0, Some(2))]
+#[case::cut_off_earlier(&format!("{}\n", &HUBBLE[..40]), 1, None)]
+#[case::end_of_a_record(&format!("{}\n", &HUBBLE[40..]), 1, None)]
+#[case::other_source(&format!("{GOLDMANE}\n"), 1, None)]
+#[case::invalid_field("{\"flow\":5}\n", 1, None)]
+#[case::invalid_field_without_a_line_end("{\"flow\":5}", 1, None)]
+fn only_a_line_that_may_be_a_flow_is_unreadable(
+    #[case] line: &str,
+    #[case] unreadable: u64,
+    #[case] cut_off: Option<u64>,
+) {
+    let outcome = replay_text(format!("{HUBBLE}\n{line}"));
+
+    let input = &outcome.summary.inputs[0];
+    assert_eq!(input.unreadable, unreadable);
+    assert_eq!(input.cut_off, cut_off);
+    assert_eq!(input.problem().is_some(), unreadable > 0);
+}
+
 /// Log rotation leaves NUL bytes at the start of a log. A crash of the machine leaves them where it
 /// cut off a line, and the next line follows at once.
 #[rstest]

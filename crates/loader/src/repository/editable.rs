@@ -40,6 +40,14 @@ impl Editable {
         Ok(Self { path: path.to_owned(), top: repository_top(&folder).to_owned(), args })
     }
 
+    /// Waits for the other commands that change the repository, and excludes them while the result
+    /// exists. `None` where a folder cannot be locked, as on Windows.
+    pub fn lock(&self) -> Option<std::fs::File> {
+        let folder = std::fs::File::open(&self.top).ok()?;
+        folder.lock().ok()?;
+        Some(folder)
+    }
+
     /// The file or the folder.
     pub fn path(&self) -> &Path {
         &self.path

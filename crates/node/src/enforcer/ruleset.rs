@@ -52,8 +52,9 @@ pub(super) enum QueueStatement {
 
 /// The sets of one family.
 pub(super) struct Sets {
-    pub(super) selected: Set,
-    pub(super) unselected: Set,
+    pub(super) pods: Set,
+    pub(super) egress: Set,
+    pub(super) ingress: Set,
     pub(super) tuples: Set,
     pub(super) tuple_rates: Set,
     pub(super) source_rates: Set,
@@ -70,22 +71,11 @@ pub(super) fn chains(
     let (generation, marks) = (view.generation.bits(), config.marks);
     let bypass = if config.failure == FailureMode::Open { BYPASS } else { 0 };
     let flags = bypass | if queues.is_per_core() { FANOUT } else { 0 };
-    let mut postrouting: Vec<_> =
-        view.diverted.unchecked.iter().copied().map(pass_within).collect();
-    postrouting.extend(diversion(view, config, &[Field::Source, Field::Destination]));
-    if !view.diverted.selected.is_empty() {
-        let is_link_local =
-            Rule::of(Family::V6).in_range(Field::Destination(Family::V6), LINK_LOCAL);
-        postrouting.push(is_link_local.then(Goto("selected")));
-    }
-    // A pod's answer to its node is always allowed.
-    let mut input = vec![rule().in_reply_direction().then(Accept)];
-    input.extend(diversion(view, config, &[Field::Source]));
     let dns_queue = queues.answers()..queues.answers() + 1;
     let chain = |name, hook, rules| Chain { name, hook, rules };
     vec![
-        chain("postrouting", Some(Hook::Postrouting(95)), postrouting),
-        chain("input", Some(Hook::Input(101)), input),
+        chain("postrouting", Some(Hook::Postrouting(95)), postrouting(view, config)),
+        chain("input", Some(Hook::Input(101)), input(view, config)),
         chain("selected", None, selected(marks)),
         chain(
             "reply",
@@ -120,17 +110,17 @@ impl QueueStatement {
 
 impl Sets {
     pub(super) fn of(family: Family) -> Self {
-        let (key_type, key_length, [selected, unselected, tuples], rates) = match family {
+        let (key_type, key_length, [pods, egress, ingress, tuples], rates) = match family {
             Family::V4 => (
                 IPV4_TYPE,
                 4,
-                ["selected4", "unselected4", "tuples4"],
+                ["pods4", "egress4", "ingress4", "tuples4"],
                 ["tuple-rates4", "source-rates4"],
             ),
             Family::V6 => (
                 IPV6_TYPE,
                 16,
-                ["selected6", "unselected6", "tuples6"],
+                ["pods6", "egress6", "ingress6", "tuples6"],
                 ["tuple-rates6", "source-rates6"],
             ),
         };
@@ -145,8 +135,9 @@ impl Sets {
         };
         let writer = Writer::Meter(METER_SIZE);
         Self {
-            selected: addresses(selected),
-            unselected: addresses(unselected),
+            pods: addresses(pods),
+            egress: addresses(egress),
+            ingress: addresses(ingress),
             tuples,
             tuple_rates: Set { name: rates[0], writer, ..tuples },
             source_rates: Set { writer, ..addresses(rates[1]) },
@@ -158,9 +149,39 @@ fn rule() -> Rule {
     Rule::default()
 }
 
-/// Passes the connections of this generation, and sends on those with one of these `ends` at a
-/// selected or unknown pod.
-fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<Rule> {
+/// Sends on only the packets that a policy can deny, so that all others pass without an agent.
+fn postrouting(view: &View, config: &Config) -> Vec<Rule> {
+    let mut rules: Vec<_> = view.diverted.unchecked.iter().copied().map(pass_within).collect();
+    rules.extend(pass_known(view, config));
+    rules.extend(divert_unknown(view, Field::Source));
+    rules.extend(divert_unknown(view, Field::Destination));
+    if view.diverted.count_selected() > 0 {
+        let is_link_local =
+            Rule::of(Family::V6).in_range(Field::Destination(Family::V6), LINK_LOCAL);
+        rules.push(is_link_local.then(Goto("selected")));
+    }
+
+    // The source of an answer is the server.
+    rules.extend(divert(Rule::in_reply_direction, Field::Destination, |sets| sets.egress));
+    rules.extend(divert(Rule::in_reply_direction, Field::Source, |sets| sets.ingress));
+    rules.push(rule().in_reply_direction().then(Accept));
+    rules.extend(divert(identity, Field::Source, |sets| sets.egress));
+    rules.extend(divert(identity, Field::Destination, |sets| sets.ingress));
+    rules
+}
+
+/// The same for packets to the node itself.
+fn input(view: &View, config: &Config) -> Vec<Rule> {
+    // A pod's answer to its node is always allowed.
+    let mut rules = vec![rule().in_reply_direction().then(Accept)];
+    rules.extend(pass_known(view, config));
+    rules.extend(divert_unknown(view, Field::Source));
+    rules.extend(divert(identity, Field::Source, |sets| sets.egress));
+    rules
+}
+
+/// Passes the connections of this generation, and the new ones of known tuples.
+fn pass_known(view: &View, config: &Config) -> Vec<Rule> {
     let passing = if config.is_strict { RELATED } else { RELATED | ESTABLISHED };
     let mut rules = vec![
         rule()
@@ -173,23 +194,31 @@ fn diversion(view: &View, config: &Config, ends: &[fn(Family) -> Field]) -> Vec<
         rule().has_any_bit(Field::ConnectionState, passing).then(Accept),
     ];
     // Most new connections are known, so they skip the other rules.
-    if !view.diverted.selected.is_empty() {
+    if view.diverted.count_selected() > 0 {
         rules.extend(known_tuples(key, |rule| rule.has_any_bit(Field::ConnectionState, NEW)));
     }
-    for end in ends {
-        for family in Family::BOTH {
-            let is_selected =
-                Rule::of(family).in_set(&[end(family)], Sets::of(family).selected.name);
-            rules.push(is_selected.then(Goto("selected")));
-        }
-        for range in &view.diverted.ranges {
-            let family = Family::of(range.addr());
-            let in_range = Rule::of(family).in_range(end(family), *range);
-            let is_unknown = in_range.not_in_set(&[end(family)], Sets::of(family).unselected.name);
-            rules.push(is_unknown.then(Goto("selected")));
-        }
-    }
     rules
+}
+
+/// Sends on the packets that meet `condition` and whose `end` is in `set`.
+fn divert(
+    condition: fn(Rule) -> Rule,
+    end: fn(Family) -> Field,
+    set: fn(Sets) -> Set,
+) -> [Rule; 2] {
+    Family::BOTH.map(|family| {
+        let name = set(Sets::of(family)).name;
+        condition(Rule::of(family)).in_set(&[end(family)], name).then(Goto("selected"))
+    })
+}
+
+/// Sends on the packets whose `end` may be a new pod.
+fn divert_unknown(view: &View, end: fn(Family) -> Field) -> impl Iterator<Item = Rule> {
+    view.diverted.ranges.iter().map(move |range| {
+        let family = Family::of(range.addr());
+        let in_range = Rule::of(family).in_range(end(family), *range);
+        in_range.not_in_set(&[end(family)], Sets::of(family).pods.name).then(Goto("selected"))
+    })
 }
 
 fn pass_within(network: IpNet) -> Rule {

@@ -163,21 +163,25 @@ fn create(batch: &mut Batch, chains: &[Chain]) {
     }
     batch.add_set(&GENERATION_SET);
     for sets in Family::BOTH.map(Sets::of) {
-        let Sets { selected, unselected, tuples, tuple_rates, source_rates } = sets;
-        for set in [selected, unselected, tuples, tuple_rates, source_rates] {
+        let Sets { pods, egress, ingress, tuples, tuple_rates, source_rates } = sets;
+        for set in [pods, egress, ingress, tuples, tuple_rates, source_rates] {
             batch.add_set(&set);
         }
     }
 }
 
 /// The name and the keys of each set of addresses.
-fn address_sets(diverted: &Diverted, family: Family) -> [(&'static str, BTreeSet<Vec<u8>>); 2] {
+fn address_sets(diverted: &Diverted, family: Family) -> [(&'static str, BTreeSet<Vec<u8>>); 3] {
     let keys = |addresses: &BTreeSet<IpAddr>| {
         let own = addresses.iter().filter(|address| Family::of(**address) == family);
         own.copied().map(Family::octets).collect()
     };
-    let Sets { selected, unselected, .. } = Sets::of(family);
-    [(selected.name, keys(&diverted.selected)), (unselected.name, keys(&diverted.unselected))]
+    let Sets { pods, egress, ingress, .. } = Sets::of(family);
+    [
+        (pods.name, keys(&diverted.pods)),
+        (egress.name, keys(&diverted.egress)),
+        (ingress.name, keys(&diverted.ingress)),
+    ]
 }
 
 fn update_set(

@@ -11,7 +11,7 @@ use ipnet::IpNet;
 use netenf_policy::cluster::Pod;
 use netenf_policy::peer::PodLabels;
 use netenf_policy::{
-    Cluster, Decision, Direction, Engine, Packet, Snapshot, StartingPod, Transport,
+    Cluster, Decision, Direction, Engine, Packet, Policy, Snapshot, StartingPod, Transport,
 };
 
 use super::mark::{Generation, Record, State};
@@ -46,10 +46,12 @@ pub(super) struct View {
 /// The addresses whose packets are checked.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Diverted {
-    /// The pods of this node that a policy selects; all of them beside a cluster-wide policy.
-    pub(super) selected: BTreeSet<IpAddr>,
-    /// Its other pods.
-    pub(super) unselected: BTreeSet<IpAddr>,
+    /// The pods of this node.
+    pub(super) pods: BTreeSet<IpAddr>,
+    /// Those of them whose outgoing connections a policy can deny.
+    pub(super) egress: BTreeSet<IpAddr>,
+    /// Those of them whose incoming connections a policy can deny.
+    pub(super) ingress: BTreeSet<IpAddr>,
     /// Its ranges, in which an unknown address may be that of a new pod. Empty without policies.
     pub(super) ranges: Vec<IpNet>,
     /// The networks within which all packets pass, since the kernel cannot queue them.
@@ -169,8 +171,7 @@ impl View {
 
     /// The addresses of this node's pods that have another owner, or none, in `next`.
     pub(super) fn released_addresses(&self, next: &Self) -> impl Iterator<Item = IpAddr> {
-        let addresses = self.diverted.selected.union(&self.diverted.unselected).copied();
-        addresses.filter(|address| {
+        self.diverted.pods.iter().copied().filter(|address| {
             let owner = next.snapshot.pod_at(*address);
             owner.is_none() || owner != self.snapshot.pod_at(*address)
         })
@@ -299,20 +300,31 @@ impl View {
 }
 
 impl Diverted {
+    /// The number of addresses that are checked in at least one direction.
+    pub(super) fn count_selected(&self) -> usize {
+        self.egress.union(&self.ingress).count()
+    }
+
     fn find(cluster: &Cluster, local_pods: &[&Pod], ranges: &[PodRange]) -> Self {
         let mut diverted = Self::default();
         let policies = || cluster.policies.values();
         let with_names: Vec<_> = policies().filter(|policy| has_names(policy)).collect();
         diverted.has_names = !with_names.is_empty();
-        let selects_all = policies().any(|policy| policy.object.namespace.is_none());
         for pod in local_pods {
             let namespace_labels = &cluster.namespace_labels(&pod.namespace);
             let labels =
                 PodLabels { namespace: &pod.namespace, namespace_labels, labels: &pod.labels };
-            if selects_all || policies().any(|policy| policy.subject.contains(labels)) {
-                diverted.selected.extend(&pod.addresses);
-            } else {
-                diverted.unselected.extend(&pod.addresses);
+            let is_selected = |direction| {
+                policies()
+                    .any(|policy| can_deny(policy, direction) && policy.subject.contains(labels))
+            };
+
+            diverted.pods.extend(&pod.addresses);
+            if is_selected(Direction::Egress) {
+                diverted.egress.extend(&pod.addresses);
+            }
+            if is_selected(Direction::Ingress) {
+                diverted.ingress.extend(&pod.addresses);
             }
             if with_names.iter().any(|policy| policy.subject.contains(labels)) {
                 diverted.with_names.extend(&pod.addresses);
@@ -324,6 +336,11 @@ impl Diverted {
         }
         diverted
     }
+}
+
+/// A cluster-wide policy isolates no pod, so without rules it has no effect on a direction.
+fn can_deny(policy: &Policy, direction: Direction) -> bool {
+    policy.rules(direction).is_some_and(|rules| policy.tier.isolates() || !rules.is_empty())
 }
 
 fn sole_policies(cluster: &Cluster, pods: &[&Pod]) -> BTreeMap<(IpAddr, Direction), Denier> {

@@ -11,7 +11,7 @@ use netenf_proposals::protection::Protection;
 use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
-use super::WITHOUT_PROPOSAL;
+use super::{WITHOUT_PROPOSAL, direction_flags};
 use crate::cluster::{Cluster, Member};
 use crate::command::command;
 use crate::input::Input;
@@ -57,14 +57,14 @@ impl<'a> Running<'a> {
                 (0, "is suspended", promote(&["--resume"][..]))
             }
             (Some(object), _) => match object.mode() {
-                None => (1, "has a proposal", promote(&[])),
+                None => (1, "has a proposal", promote(direction_flags(direction))),
                 Some(Mode::Monitor) => (2, "is monitored", promote(&["--protect"])),
                 Some(Mode::Protect) => return None,
             },
             (None, Some(Backend::Istio)) if direction == Direction::Egress => {
                 (WITHOUT_PROPOSAL, "cannot be closed by Istio", install(&["--provider", "node"]))
             }
-            (None, Some(_)) => (1, "has no policy", promote(&[])),
+            (None, Some(_)) => (1, "has no policy", promote(direction_flags(direction))),
             (None, None) => {
                 let next = if self.input.is_installed {
                     command(Subcommand::Status, &[], &[&self.input.store_flags])
@@ -102,7 +102,7 @@ impl<'a> Running<'a> {
         Some(NextStep { workload: member.short_name(), reason, command, rank })
     }
 
-    fn promotion(&self, namespace: &str, flags: &[&str]) -> String {
+    pub(super) fn promotion(&self, namespace: &str, flags: &[&str]) -> String {
         let target = format!("namespace/{namespace}");
         let objects = self.input.object_flags(Some("--cluster-state"));
         let words = [&[&*target], flags].concat();

@@ -160,22 +160,7 @@ impl Overview {
                 "a part of the base was not read, so old findings may count as new".to_owned(),
             );
         }
-        for now in &self.namespaces {
-            let Some(old) = base.namespaces.iter().find(|old| old.name == now.name) else {
-                continue;
-            };
-            for (side, old, new) in
-                [("ingress", old.ingress, now.ingress), ("egress", old.egress, now.egress)]
-            {
-                if new.protected < old.protected && new.open > old.open {
-                    let state = if new.unknown.is_some() { "open or unknown" } else { "open" };
-                    self.notes.push(format!(
-                        "less protection: in {}, the workloads with {state} {side} go from {} to {}",
-                        now.name, old.open, new.open
-                    ));
-                }
-            }
-        }
+        self.add_opened(&base.exposures);
         self.base = Some(Base { fixed, unchanged, changes });
     }
 }

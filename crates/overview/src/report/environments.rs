@@ -20,6 +20,7 @@ impl Overview {
             joined.window = overview.window;
             joined.unread.extend(overview.unread);
             joined.notes.extend(overview.notes);
+            joined.exposures.extend(overview.exposures);
             let namespaces = overview.namespaces.into_iter();
             joined.namespaces.extend(
                 namespaces

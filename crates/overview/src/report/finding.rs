@@ -81,6 +81,8 @@ pub enum Check {
     UnusedRule,
     OpenPort,
     DnsTcp,
+    Opened,
+    UndeclaredRule,
 }
 
 impl Finding {
@@ -112,7 +114,7 @@ impl Severity {
 
 impl Check {
     /// All checks. New ones come last, so that the rules of SARIF keep their positions.
-    pub const ALL: [Self; 17] = [
+    pub const ALL: [Self; 19] = [
         Self::NotEnforced,
         Self::NoPod,
         Self::EmptyPeer,
@@ -130,6 +132,8 @@ impl Check {
         Self::OpenPort,
         Self::DnsTcp,
         Self::AllowsBlocked,
+        Self::Opened,
+        Self::UndeclaredRule,
     ];
 
     /// Its name in the output and in annotations.
@@ -166,6 +170,10 @@ impl Check {
             Self::AllowsEverything => ("allows-everything", "A rule allows everything"),
             Self::AllowsBlocked => {
                 ("allows-blocked", "A promotion made a rule from a blocked call")
+            }
+            Self::Opened => ("opened", "A change opens a workload that was protected"),
+            Self::UndeclaredRule => {
+                ("undeclared-rule", "No manifest declares a connection of a rule")
             }
             Self::Metadata => ("metadata", "Pods can reach the cloud's metadata address"),
             Self::Shadowed => ("shadowed", "Another rule decides all that a rule matches"),

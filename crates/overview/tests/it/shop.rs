@@ -96,6 +96,7 @@ pub(crate) fn with_input<T>(
         attempts: &[],
         timeline: &Timeline::AgentUntil(0),
         has_all_edges: true,
+        lists_undeclared: false,
         is_installed: false,
         usage: None,
         denials: &[],

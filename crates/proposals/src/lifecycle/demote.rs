@@ -31,23 +31,11 @@ pub enum Demoted {
     Proposal(WorkloadNetworkPolicyProposal),
 }
 
-/// Demotes `policy` by one step; `existing` is the proposal with the same name, if there is one.
-pub fn demote(
-    policy: &WorkloadNetworkPolicy,
-    existing: Option<&WorkloadNetworkPolicyProposal>,
-) -> Result<Demoted, Refusal> {
-    let target = match policy.spec.mode {
-        Mode::Protect => DemotionTarget::Monitor,
-        Mode::Monitor => DemotionTarget::Proposal,
-    };
-    demote_to(policy, target, existing)
-}
-
 /// Demotes `policy` to `target`; `existing` is the proposal with the same name, if there is one.
 ///
 /// A new proposal keeps the evidence. Active violations become uncovered items, and acknowledged
 /// ones become refused rules, so that learning does not allow what a person left denied.
-pub fn demote_to(
+pub fn demote(
     policy: &WorkloadNetworkPolicy,
     target: DemotionTarget,
     existing: Option<&WorkloadNetworkPolicyProposal>,

@@ -3,6 +3,7 @@
 use netenf_api::RuleEvidence;
 use netenf_api::metadata::REVERT_RULES_ANNOTATION;
 
+use super::Refusal;
 use super::edit::restore;
 use super::refuse::{RuleKey, remove_rule};
 use super::resource::Resource;
@@ -40,16 +41,25 @@ pub fn prune(
 pub fn restore_pruned(policy: &Resource) -> Option<Resource> {
     let entries: Vec<RuleEvidence> =
         serde_json::from_str(policy.annotation(REVERT_RULES_ANNOTATION)?).ok()?;
-    let mut restored = policy.clone();
+    let mut restored = with_pruned_rules(policy, entries).ok()?;
+    set_time_limit(&mut restored, None);
+    Some(restored)
+}
+
+/// The object with the rules and the evidence of `entries` again.
+pub fn with_pruned_rules(
+    object: &Resource,
+    entries: impl IntoIterator<Item = RuleEvidence>,
+) -> Result<Resource, Refusal> {
+    let mut restored = object.clone();
     for entry in entries {
         let key = RuleKey::of(&entry);
         if key.position(restored.evidence()).is_none() {
             restored.evidence_mut().push(entry);
         }
-        restored = restore(&restored, &key).ok()?;
+        restored = restore(&restored, &key)?;
     }
-    set_time_limit(&mut restored, None);
-    Some(restored)
+    Ok(restored)
 }
 
 /// Workloads with one selector or one identity have one rule.

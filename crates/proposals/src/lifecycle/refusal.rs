@@ -304,7 +304,7 @@ impl RefusalReason {
             }
             Self::InvalidFields { .. } => "correct the object, and run the command again".into(),
             Self::NoRules => {
-                "learn longer, allow what is uncovered, or give --deny-all to deny everything".into()
+                "learn longer, allow what is uncovered, or set spec.mode of the policy".into()
             }
             Self::AlreadyInMode { .. } => advice![Subcommand::Get, " shows its mode"],
             Self::UnknownId { .. } => advice![Subcommand::Get.with(["-o", "yaml"]), " shows the ids"],

@@ -12,7 +12,7 @@ use super::history::{NewRevision, Revision, Verb};
 use super::resource::Resource;
 
 /// Limits protect mode to `seconds`, or removes the limit. The agent's clock counts, from the moment
-/// at which it enforces the policy.
+/// at which the policy begins to block.
 pub fn set_time_limit(policy: &mut Resource, seconds: Option<i64>) {
     policy.set_annotation(REVERT_AT_ANNOTATION, None);
     policy.set_annotation(REVERT_RULES_ANNOTATION, None);

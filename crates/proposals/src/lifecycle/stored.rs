@@ -60,6 +60,11 @@ impl Version {
 }
 
 impl Stored {
+    /// The unknown fields that may be misspelt parts of a rule or a selector.
+    pub fn unknown_fields_in_spec(&self) -> impl Iterator<Item = &String> {
+        self.unknown_fields.iter().filter(|field| field.starts_with("spec."))
+    }
+
     /// The object with this key among `objects`, which are sorted by key.
     pub fn find<'a>(objects: &'a [Self], key: &ResourceKey) -> Option<&'a Self> {
         let index = objects.binary_search_by(|stored| stored.object.key().cmp(key)).ok()?;

@@ -95,6 +95,11 @@ impl Subcommand {
         Command::from(self).with(arguments)
     }
 
+    /// The verb.
+    pub const fn name(self) -> &'static str {
+        self.name_and_access().0
+    }
+
     const fn name_and_access(self) -> (&'static str, Access) {
         match self {
             Self::Ack => ("ack", Access::Change),

@@ -22,11 +22,6 @@ pub fn escaped_json(text: &str) -> String {
     })
 }
 
-/// `text` for a cell of a Markdown table: without characters that end the cell or start markup.
-pub fn markdown_cell(text: &str) -> String {
-    escaped(text).replace('\\', "\\\\").replace('|', "\\|").replace('<', "&lt;").replace('\n', " ")
-}
-
 fn replace_unsafe(text: &str, replace: impl Fn(char, &mut String)) -> String {
     if !text.contains(is_unsafe) {
         return text.to_owned();

@@ -37,7 +37,7 @@ fn the_trial_of_a_manifest_changes_nothing_that_the_manifest_has(
         object.set_annotation(&format!("{GROUP}/{name}"), Some(value.to_owned()));
     }
     if let Some(Step::Replace(ManagedObject::CustomResource(written))) =
-        reconcile_revert(object.as_policy().unwrap(), &now()).first()
+        reconcile_revert(object.as_policy().unwrap(), &now(), || now().0).first()
     {
         object = written.clone();
     }
@@ -49,7 +49,7 @@ fn the_trial_of_a_manifest_changes_nothing_that_the_manifest_has(
         .map(|(name, _)| &name[GROUP.len() + 1..])
         .collect();
     assert_eq!((&*names.join(" "), object.mode()), (after, Some(Mode::Protect)));
-    assert_eq!(reconcile_revert(object.as_policy().unwrap(), &now()), []);
+    assert_eq!(reconcile_revert(object.as_policy().unwrap(), &now(), || now().0), []);
 }
 
 #[rstest]
@@ -70,7 +70,7 @@ fn protect_mode_ends_at_its_deadline(
     #[case] written: Option<&str>,
     #[case] event_count: usize,
 ) {
-    let steps = reconcile_revert(&policy(stored), &now()).into_iter();
+    let steps = reconcile_revert(&policy(stored), &now(), || now().0).into_iter();
     let (events, writes): (Vec<_>, Vec<_>) = steps.partition(|it| matches!(it, Step::Event(_)));
     let write = |text| {
         let mut policy = Resource::from(policy(text));
@@ -102,5 +102,28 @@ fn only_an_unexpected_denial_ends_a_trial(
     });
     policy.status = serde_json::from_value(status).unwrap();
     let expected: &[&str] = if is_reverted { &["replace policy", "Warning Reverted"] } else { &[] };
-    assert_eq!(sample::described(&reconcile_revert(&policy, &now())), expected);
+    assert_eq!(sample::described(&reconcile_revert(&policy, &now(), || now().0)), expected);
+}
+
+#[rstest]
+#[case::promoted("web", "Monitoring", "09:00:00", "10:00:30")]
+#[case::resumed("web", "Suspended", "09:00:00", "10:00:30")]
+#[case::just_written("web", "Protecting", "09:59:50", "10:00:20")]
+#[case::pruned("web", "Protecting", "09:00:00", "10:00:00")]
+#[case::the_boundary_itself("namespace-boundary-ingress", "Monitoring", "09:00:00", "10:00:00")]
+fn inside_a_boundary_blocking_begins_after_the_overlap(
+    #[case] name: &str,
+    #[case] reason: &str,
+    #[case] since: &str,
+    #[case] expected: &str,
+) {
+    let mut policy = policy("protect");
+    policy.metadata.name = Some(name.to_owned());
+    let status = serde_json::json!({"conditions": [{
+        "type": "Enforced", "status": "True", "reason": reason, "message": "",
+        "lastTransitionTime": format!("2026-09-02T{since}Z"),
+    }]});
+    policy.status = serde_json::from_value(status).unwrap();
+
+    assert_eq!(end_of_overlap(&policy, &now()).to_string(), format!("2026-09-02T{expected}Z"));
 }

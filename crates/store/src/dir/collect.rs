@@ -314,7 +314,7 @@ impl Collection {
                 location: shown(path),
                 line: Some(document.line),
                 cause: format!("unknown fields are ignored: {}", unknown.join(", ")),
-                next_step: "remove those fields, or use a newer netenf".to_owned(),
+                next_step: "correct their spelling, or use a newer netenf".to_owned(),
                 object: Some(object.key()),
             }),
             Content::Ours { .. }

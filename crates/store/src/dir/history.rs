@@ -52,6 +52,21 @@ pub(super) fn read(store: &DirStore, namespace: &str, name: &str) -> Result<Hist
     Ok(history)
 }
 
+/// The last revision of each name in `namespace` that `is_missing`.
+pub(super) fn last_revisions(
+    store: &DirStore,
+    namespace: &str,
+    is_missing: impl Fn(&str) -> bool,
+) -> Result<Vec<Revision>, StoreError> {
+    let mut last = Vec::new();
+    for name in names(store, namespace)?.into_keys().filter(|name| is_missing(name)) {
+        if let Some((_, path)) = numbered(store, namespace, &name)?.last() {
+            last.extend(revision(store, path).ok().flatten());
+        }
+    }
+    Ok(last)
+}
+
 /// Numbers the new revisions of a batch.
 pub(super) struct Numbering<'a> {
     store: &'a DirStore,

@@ -4,7 +4,7 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use super::disk::{Disk, SyncMode};
+use super::disk::{Disk, SyncMode, is_temporary};
 use super::name::shown;
 use super::{read, write_target};
 use crate::error::StoreError;
@@ -33,10 +33,21 @@ impl PlainFolder {
         Ok(Self { root, disk: Disk::default() })
     }
 
-    /// The sorted names of its entries, without names that are not UTF-8. Empty if the folder does
-    /// not exist.
+    /// The sorted names of its entries, without temporary files and names that are not UTF-8. Empty if
+    /// the folder does not exist.
     pub fn names(&self) -> Result<Vec<String>, StoreError> {
-        read::names(&self.root)
+        let mut names = read::names(&self.root)?;
+        names.retain(|name| !is_temporary(Path::new(name)));
+        Ok(names)
+    }
+
+    /// Removes the temporary files that a killed process has left.
+    pub fn remove_leftovers(&self) -> Result<(), StoreError> {
+        let names = read::names(&self.root)?;
+        names
+            .iter()
+            .filter(|name| is_temporary(Path::new(name)))
+            .try_for_each(|name| self.remove(name))
     }
 
     /// The text of the file `name`, if it exists.

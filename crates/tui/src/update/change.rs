@@ -67,11 +67,13 @@ pub(super) fn check_selection(model: &mut Model, verb: Verb) {
     }
 }
 
-/// The shown command names monitor mode, so that a copy of it never goes a second step back.
+/// Only policies that all monitor become proposals, and the dialog shows that first.
 pub(super) fn demote(model: &mut Model) {
-    let Some(mut command) = for_selection(model, Verb::Demote(None)) else { return };
-    if command.objects.iter().all(|object| object.mode() == Some(Mode::Protect)) {
-        command.verb = Verb::Demote(Some(DemotionTarget::Monitor));
+    let Some(mut command) = for_selection(model, Verb::Demote(DemotionTarget::Monitor)) else {
+        return;
+    };
+    if command.objects.iter().all(|object| object.mode() != Some(Mode::Protect)) {
+        command.verb = Verb::Demote(DemotionTarget::Proposal);
     }
     check(model, command);
 }
@@ -114,7 +116,7 @@ fn undo_promotion(model: &mut Model, promotion: &Command) {
     };
     let were_proposals = are_proposals(&promotion.objects);
     let target = if were_proposals { DemotionTarget::Proposal } else { DemotionTarget::Monitor };
-    check(model, Command::new(Verb::Demote(Some(target)), policies, Vec::new()));
+    check(model, Command::new(Verb::Demote(target), policies, Vec::new()));
 }
 
 /// Starts the dry run of a command. It follows a running change, so that it sees all of its writes.

@@ -62,7 +62,7 @@ fn advice(model: &Model, status: &NamespaceStatus) -> String {
             format!("Press {open} to see its connections.")
         }
         (_, Some(NamespaceStep::Monitor)) => {
-            format!("Press {next} to monitor each workload, which blocks nothing.")
+            format!("Press {next} to monitor it, which blocks nothing.")
         }
         (_, Some(NamespaceStep::Protect)) => format!("Press {next} to check and protect it."),
         (_, Some(NamespaceStep::Confirm)) => format!("Then press {next}."),

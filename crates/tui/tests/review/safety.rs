@@ -40,7 +40,7 @@ fn cancel_is_the_default_button(#[case] keys: &str, #[case] changes: usize) {
 #[rstest]
 #[case("p m", "promote wnpp/deployment-api-egress -n shop")]
 #[case("* /cart enter p m", "promote wnpp/deployment-cart-egress -n shop")]
-#[case("2 x", "demote wnp/deployment-web-egress -n shop")]
+#[case("2 x", "demote wnp/deployment-web-egress --to=proposal -n shop")]
 #[case("3 v j A ok enter", "ack c01b8be4b c7e1eb683 --reason=ok -n shop")]
 #[case("3 b", "ack c01b8be4b --reason=unwanted -n shop")]
 #[case("3 a", "allow c01b8be4b -n shop")]

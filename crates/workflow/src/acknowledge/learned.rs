@@ -89,7 +89,7 @@ impl<S: StoreView> Deciding<'_, S> {
             }
             if after.mode_in_force() == Some(Mode::Protect) {
                 let text = format!("the {} blocks {} at once", after.key(), row.key());
-                warnings.push(Level::Warning.message(text));
+                warnings.push(Level::Note.message(text));
             }
             row.entries
                 .retain(|entry| entry.object != after.key() || entry.listing != Listing::Missing);
@@ -106,7 +106,7 @@ impl<S: StoreView> Deciding<'_, S> {
 fn side_effects(object: &Resource, rule: &RuleEvidence) -> Option<UserMessage> {
     let (key, name) = (object.key(), RuleKey::of(rule));
     if rule.provenance == Provenance::Infrastructure {
-        return Some(Level::Warning.message(format!("the pods of the {key} need {name} to run")));
+        return Some(Level::Note.message(format!("the pods of the {key} need {name} to run")));
     }
     let sharing = object.evidence().iter().filter(|other| {
         !other.refused
@@ -120,5 +120,5 @@ fn side_effects(object: &Resource, rule: &RuleEvidence) -> Option<UserMessage> {
     let names = list_some(names, 3);
     let text =
         format!("the rule of the {key} for {name} is also that for {names}, with the same labels");
-    Some(Level::Warning.message(text))
+    Some(Level::Note.message(text))
 }

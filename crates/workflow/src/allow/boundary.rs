@@ -221,7 +221,8 @@ impl<S: StoreView> Allowing<'_, S> {
         }
 
         let workload = workload_of(subject);
-        let shared = workload.and_then(|own| own_policy::warn_of_shared_labels(store, index, &own));
+        let shared =
+            workload.and_then(|own| own_policy::describe_shared_labels(store, index, &own));
         self.plan.warnings.extend(shared);
         Ok(key)
     }

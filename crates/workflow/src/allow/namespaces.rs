@@ -230,7 +230,7 @@ impl<S: StoreView> Allowing<'_, S> {
             let peers = rule.peers.peer_for(&before, None)?.describe();
             self.changes.get_mut(store, key)?.add_connection(&peers);
         }
-        let warning = rule.peers.warning(store, index).map(|text| Level::Warning.message(text));
+        let warning = rule.peers.warning(store, index).map(|text| Level::Note.message(text));
         self.plan.warnings.extend(warning.filter(|new| !self.plan.warnings.contains(new)));
         self.changes.get_mut(store, key)?.after = after;
         Ok(())

@@ -50,7 +50,7 @@ pub(super) fn move_entries<S: StoreView>(
                 text::peer(subject),
                 text::peer(&owner)
             );
-            plan.warnings.push(Level::Warning.message(text));
+            plan.warnings.push(Level::Note.message(text));
         }
         let is_misplaced = |entry: &mut Entry| {
             changes.get(store, &entry.object).is_some_and(|other| {
@@ -131,7 +131,7 @@ fn create_policies<S: StoreView>(
         }
         changes.set(store, policy);
     }
-    plan.warnings.extend(own_policy::warn_of_shared_labels(store, index, &workload));
+    plan.warnings.extend(own_policy::describe_shared_labels(store, index, &workload));
     plan.follow_ups
         .push(Level::Info.message(format!("{} now has policies of its own", text::peer(subject))));
     Ok(())

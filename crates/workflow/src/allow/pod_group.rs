@@ -53,7 +53,7 @@ pub(super) fn warn_of_shared_policy(
             return None;
         }
 
-        Some(Level::Warning.message(format!(
+        Some(Level::Note.message(format!(
             "{} shares its policy with all pods that have {}, so these get the rule too",
             text::peer(pod),
             text::selector_text(&render::selector(&pods_of(policy)))

@@ -135,7 +135,7 @@ impl<S: StoreView> Allowing<'_, S> {
         let command = allow_between(&client, &server, &port).in_namespace(owner);
         let text = format!("you may not change the policies of {owner}, which may deny it too");
         let warning =
-            Level::Warning.message(text).with_hint(advice!["ask its owner to run ", command]);
+            Level::Note.message(text).with_hint(advice!["ask its owner to run ", command]);
         self.plan.warnings.push(warning);
     }
 }

@@ -139,7 +139,7 @@ impl<S: StoreView> RuleWriter<'_, S> {
                 continue;
             }
             // A proposal and the exception of a boundary get the same rule.
-            let warning = Level::Warning.message(format!("{shown}: {warning}"));
+            let warning = Level::Note.message(format!("{shown}: {warning}"));
             if !plan.warnings.contains(&warning) {
                 plan.warnings.push(warning);
             }
@@ -163,7 +163,7 @@ pub(super) fn check_enforceable<S: StoreView>(
         netenf_proposals::native_policy::unenforceable_targets(after.extended_rules(), support);
     let Some(target) = targets.first() else { return Ok(None) };
     if after.mode() != Some(netenf_api::Mode::Protect) {
-        return Ok(Some(Level::Warning.message(format!("the cluster's enforcer cannot enforce a rule for {target}; allow it with --addresses or --cidr instead"))));
+        return Ok(Some(Level::Note.message(format!("the cluster's enforcer cannot enforce a rule for {target}; allow it with --addresses or --cidr instead"))));
     }
     let message = format!(
         "{} protects, and the cluster's enforcer cannot enforce a rule for {target}",

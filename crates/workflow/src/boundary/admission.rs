@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
-use netenf_api::{Backend, Direction, PeerRef, Provenance, RuleEvidence};
+use netenf_analysis::boundary::Admission;
+use netenf_api::{Backend, PeerRef, Provenance, RuleEvidence};
 use netenf_learn::mesh::parse_service_account;
 use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::{ClusterLookup as _, Workload};
@@ -134,36 +135,38 @@ impl<'a> Admissions<'a> {
         let mut admitted = Admitted::default();
         for RuleWithEvidence { direction, peer, port, evidence } in rules_with_evidence(source) {
             let rule = SingleRule { direction, peer, port };
-            let is_inside = rule.peer.namespace() == Some(&own_namespace);
-            if Some(direction) != own_direction || is_inside || rule.is_in(boundary) {
+            if Some(direction) != own_direction || rule.is_in(boundary) {
                 continue;
             }
             let evidence: Vec<_> = match evidence {
                 MatchedEvidence::Certain(entries) => entries.into_iter().cloned().collect(),
                 MatchedEvidence::None | MatchedEvidence::Possible(_) => Vec::new(),
             };
-            let Some(namespace) = rule.peer.namespace() else {
-                admitted.others.push((rule, evidence));
-                continue;
-            };
 
-            // A scraper or an ingress controller finds new targets and ports by itself.
-            let is_discovering = direction == Direction::Ingress && self.is_discovering(&rule.peer);
-            let wide = if is_discovering {
-                SingleRule { port: None, ..rule.clone() }
-            } else {
-                let like = if let AllowedPeer::Principal(name) = &rule.peer {
-                    Some(&**name)
-                } else {
-                    None
-                };
-                SingleRule { peer: all_pods_in(namespace, boundary, like), ..rule.clone() }
-            };
-            if wide.add_to(boundary, &[]) {
-                admitted.added.push(wide.clone());
-            }
-            if !is_discovering {
-                add_evidence(boundary, namespace, &wide, &evidence);
+            let side = render::learned_direction(direction);
+            let is_discovering = || self.is_discovering(&rule.peer);
+            match Admission::of(&own_namespace, side, rule.peer.namespace(), is_discovering) {
+                Admission::Inside => {}
+                Admission::Exception => admitted.others.push((rule.clone(), evidence)),
+                Admission::AllPorts => {
+                    let wide = SingleRule { port: None, ..rule.clone() };
+                    if wide.add_to(boundary, &[]) {
+                        admitted.added.push(wide);
+                    }
+                }
+                Admission::Namespace(namespace) => {
+                    let like = if let AllowedPeer::Principal(name) = &rule.peer {
+                        Some(&**name)
+                    } else {
+                        None
+                    };
+                    let peer = all_pods_in(namespace, boundary, like);
+                    let wide = SingleRule { peer, ..rule.clone() };
+                    if wide.add_to(boundary, &[]) {
+                        admitted.added.push(wide.clone());
+                    }
+                    add_evidence(boundary, namespace, &wide, &evidence);
+                }
             }
         }
         admitted

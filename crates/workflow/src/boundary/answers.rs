@@ -132,7 +132,7 @@ pub(crate) fn warn_of_opened(store: &impl StoreView, boundary: &Resource) -> Opt
         "kept blocked until now, and allowed with their namespace: {}",
         list_some(&names, 5)
     );
-    (!names.is_empty()).then(|| Level::Warning.message(text))
+    (!names.is_empty()).then(|| Level::Note.message(text))
 }
 
 /// Gives the proposals behind a `boundary` its answers, before it is deleted.

@@ -3,19 +3,17 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::coverage::NamespaceCoverage;
-use netenf_analysis::preflight::{self, Check, CheckName, Requirements};
+use netenf_analysis::preflight::{self, Check, CheckName};
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::Mode;
 use netenf_api::metadata::is_of_boundary;
 use netenf_proposals::lifecycle::Resource;
 
-use super::make_strict;
 use crate::message::Level;
 use crate::new_policy::closing_policy;
 use crate::own_policy;
 use crate::plan::Plan;
 use crate::store_view::StoreView;
-use crate::table::{Connection, Evaluation};
+use crate::table::Connection;
 
 /// The checks that say nothing about a namespace in which nothing has run yet.
 const NEEDS_TRAFFIC: [CheckName; 4] =
@@ -34,29 +32,7 @@ pub(super) fn waive_traffic(traffic: &RecordedTraffic, namespace: &str, plan: &m
     }
     let text =
         format!("no workload of {namespace} is among the objects, so no traffic was checked");
-    plan.warnings.push(Level::Warning.message(text));
-}
-
-/// Adds the calls of a first release that other namespaces deny, and asks about each call once.
-pub(super) fn complete_questions(
-    store: &impl StoreView,
-    traffic: &RecordedTraffic,
-    namespace: &str,
-    undecided: &mut Vec<Connection>,
-) {
-    if let Some(release) = &traffic.release {
-        let objects = store.objects().iter().map(|stored| &stored.object);
-        let others = objects.filter(|other| {
-            other.key().namespace != namespace && other.mode() == Some(Mode::Protect)
-        });
-        let others: Vec<_> = others.collect();
-
-        let mut more =
-            Evaluation::of_release(&others, store.objects(), traffic, release).table.questions();
-        more.retain(|new| undecided.iter().all(|known| known.id() != new.id()));
-        undecided.extend(more);
-    }
-    remove_repeated(undecided);
+    plan.effects.push(Level::Info.message(text));
 }
 
 /// Removes the questions about two namespaces whose calls all have questions of their own.
@@ -89,7 +65,6 @@ pub(super) fn find_blind_spots(
     traffic: &RecordedTraffic,
     boundary: &Resource,
     coverage: &NamespaceCoverage,
-    requirements: &Requirements,
 ) -> Vec<Check> {
     let Some(direction) = boundary.direction() else { return Vec::new() };
     let (namespace, index) = (boundary.key().namespace, &traffic.index);
@@ -111,7 +86,6 @@ pub(super) fn find_blind_spots(
         let mut found =
             preflight::find_blind_spots(index, object, &watched, traffic.source.as_ref());
         found.retain(|check| [CheckName::Source, CheckName::Restart].contains(&check.name));
-        make_strict(&mut found, requirements);
         checks.push(found);
     }
     preflight::merge_restart_hints(objects.iter().zip(&mut checks));

@@ -20,12 +20,14 @@ use crate::table::workload_of;
 use crate::{boundary, default_deny, migrate};
 
 /// The policies that a promotion adds.
+#[derive(Default)]
 pub(super) struct Closing {
     /// Those of Jobs and of a release's new workloads. Monitor mode would show nothing about them.
     pub(super) policies: Vec<Resource>,
     /// The default-deny, if it changes.
     pub(super) default_deny: Vec<Resource>,
-    pub(super) warnings: Vec<UserMessage>,
+    /// What stays open, and what only the default-deny closes.
+    pub(super) effects: Vec<UserMessage>,
 }
 
 impl Closing {
@@ -39,7 +41,7 @@ impl Closing {
         scopes: Scopes,
         stored: &mut Vec<&Stored>,
     ) -> Result<Self, RequestError> {
-        let MissingPolicies { policies: mut missing, mut without_policy, mut warnings, backend } =
+        let MissingPolicies { policies: mut missing, mut without_policy, mut effects, backend } =
             MissingPolicies::find(store, traffic, namespace, scopes)?;
         let name = |object: &Resource| text::peer(&subject(object));
         let protection = store.protection(namespace);
@@ -69,10 +71,10 @@ impl Closing {
         for policy in &mut policies {
             lifecycle::set_time_limit(policy, request.revert_after);
         }
-        warnings.extend(summary::shared_labels(store, &traffic.index, &policies));
+        effects.extend(summary::shared_labels(store, &traffic.index, &policies));
 
         // On Istio, only a person who names the scope gets a default-deny.
-        let closes = request.adds_default_deny
+        let closes = !request.skips_default_deny
             && (backend == Backend::Kubernetes || scopes.are_chosen)
             && has_workloads;
         if !without_policy.is_empty() {
@@ -85,7 +87,7 @@ impl Closing {
                 "these have no policies of their own, {effect}: {}",
                 list_some(without_policy, 10)
             );
-            warnings.push(Level::Warning.message(text));
+            effects.push(Level::Info.message(text));
         }
         let ignored = |direction| {
             let own = store
@@ -108,7 +110,7 @@ impl Closing {
         } else {
             Vec::new()
         };
-        Ok(Self { policies, default_deny, warnings })
+        Ok(Self { policies, default_deny, effects })
     }
 }
 

@@ -6,16 +6,21 @@ use k8s_openapi::api::networking::v1::{
     NetworkPolicyEgressRule, NetworkPolicyPeer, NetworkPolicyPort,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
+use netenf_analysis::preflight::{Check, CheckName};
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::{RecordedTraffic, subject};
 use netenf_api::Direction;
 use netenf_learn::Workload;
+use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{Resource, Verb};
+use netenf_proposals::text::Subcommand;
 
 use crate::boundary;
 use crate::plan::Plan;
+use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
 use crate::table::workload_of;
+use crate::target::Target;
 
 /// Lets the scrapers and ingress controllers of a namespace call every TCP port of every pod.
 pub fn allow_future_targets(
@@ -40,6 +45,21 @@ pub fn allow_future_targets(
         plan.write(store, changed, Verb::Allow, "allowed future targets");
     }
     plan
+}
+
+/// The failed check, if these scrapers and ingress controllers would not reach their later targets.
+pub(super) fn check(
+    request: &PromoteRequest,
+    namespace: &str,
+    discovering: &[Workload],
+) -> Option<Check> {
+    let command = Target::whole(namespace).command(Subcommand::Promote).with(["--future-targets"]);
+    Check::listing(
+        CheckName::FutureTargets,
+        "workloads that find their targets by themselves, and would reach only today's",
+        discovering.iter().map(qualified_name).collect(),
+        advice!["to allow them every TCP port of every pod, run ", request.with_objects(command)],
+    )
 }
 
 /// The egress policies of these workloads that lack the rule.

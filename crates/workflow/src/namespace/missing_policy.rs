@@ -25,7 +25,7 @@ pub(super) struct MissingPolicies {
     /// The bare pods and the workloads without labels. Only a default-deny closes them.
     pub(super) without_policy: BTreeSet<String>,
     /// What stays open all the same.
-    pub(super) warnings: Vec<UserMessage>,
+    pub(super) effects: Vec<UserMessage>,
     pub(super) backend: Backend,
 }
 
@@ -41,8 +41,8 @@ impl MissingPolicies {
         let own: Vec<_> = store.objects_in(namespace).collect();
         if scopes.directions(Scope::Workload).next().is_none() {
             let backend = own.first().map_or(Backend::Kubernetes, |object| object.backend());
-            let (policies, without_policy, warnings) = Default::default();
-            return Ok(Self { policies, without_policy, warnings, backend });
+            let (policies, without_policy, effects) = Default::default();
+            return Ok(Self { policies, without_policy, effects, backend });
         }
 
         let workloads = workloads(store, index, namespace)?;
@@ -90,15 +90,14 @@ impl MissingPolicies {
                 }
             }
         }
-        let mut warnings = Vec::new();
+        let mut effects = Vec::new();
         if !open.is_empty() {
-            warnings
-                .push(Level::Warning.message(format!("these stay open: {}", list_some(open, 5))));
+            effects.push(Level::Info.message(format!("these stay open: {}", list_some(open, 5))));
         }
         if backend == Backend::Istio {
-            warnings.push(limits_of_istio(&own, scopes));
+            effects.push(limits_of_istio(&own, scopes));
         }
-        Ok(Self { policies, without_policy, warnings, backend })
+        Ok(Self { policies, without_policy, effects, backend })
     }
 }
 
@@ -119,11 +118,11 @@ fn limits_of_istio(objects: &[&Resource], scopes: Scopes) -> UserMessage {
         );
     }
     let command = Subcommand::Install.with(["--provider", "node"]);
-    let mut warning = Level::Warning.message(text);
+    let mut effect = Level::Info.message(text);
     if !scopes.are_chosen {
-        warning = warning.with_hint("--scope workload closes new workloads");
+        effect = effect.with_hint("--scope workload closes new workloads");
     }
-    warning.with_hint(advice![
+    effect.with_hint(advice![
         "NetworkPolicies close these; ",
         command,
         " says how to change to them"

@@ -1,4 +1,4 @@
-//! Names what a release leaves open. It changes no mode and no scope, so that takes another command.
+//! Names what a release, or the promotion of single workloads, leaves open.
 
 use std::collections::BTreeSet;
 
@@ -17,8 +17,8 @@ use crate::new_policy::directions;
 use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
 
-/// The warnings about a namespace once it has the `new` policies of a release.
-pub(super) fn warnings(
+/// What is open in a namespace once it has the `new` policies of a release.
+pub(super) fn describe_after_release(
     store: &impl StoreView,
     namespace: &str,
     request: &PromoteRequest,
@@ -30,7 +30,7 @@ pub(super) fn warnings(
     let backend = objects().next().map_or(Backend::Kubernetes, Resource::backend);
     let monitor = Subcommand::Promote.with([format!("namespace/{namespace}")]);
     let protect = advice!["to protect them, run ", monitor.clone().with(["--protect"])];
-    let mut warnings = Vec::new();
+    let mut effects = Vec::new();
 
     let goals = protection.goals();
     let unenforced = objects()
@@ -39,10 +39,10 @@ pub(super) fn warnings(
     let phase = protection.phase();
     if !unenforced.is_empty() {
         let names = list_some(unenforced, 5);
-        let warning = Level::Warning
+        let effect = Level::Info
             .message(format!("a release changes no mode, so these still block nothing: {names}"));
         let resume = advice!["to enforce them, run ", monitor.clone().with(["--resume"])];
-        warnings.push(warning.with_hint(if phase == Phase::Suspended {
+        effects.push(effect.with_hint(if phase == Phase::Suspended {
             resume
         } else {
             protect.clone()
@@ -52,19 +52,34 @@ pub(super) fn warnings(
     let without_policy = without_policy(&protection, namespace, backend, index);
     if !without_policy.is_empty() {
         let names = list_some(without_policy, 5);
-        let warning =
-            Level::Warning.message(format!("these have no policy, and are open: {names}"));
-        warnings.push(warning.with_hint(advice!["to monitor them, run ", monitor]));
+        let effect = Level::Info.message(format!("these have no policy, and are open: {names}"));
+        effects.push(effect.with_hint(advice!["to monitor them, run ", monitor]));
     }
 
     let lacks_default_deny = backend == Backend::Kubernetes
         && !goals.are_chosen
         && protection.default_denies().count() < 2;
-    if request.adds_default_deny && lacks_default_deny && phase == Phase::Protected {
+    if !request.skips_default_deny && lacks_default_deny && phase == Phase::Protected {
         let text = "later workloads are open, because a release adds no default-deny";
-        warnings.push(Level::Warning.message(text).with_hint(protect));
+        effects.push(Level::Info.message(text).with_hint(protect));
     }
-    warnings
+    effects
+}
+
+/// Names the workloads that lack a policy among the `objects` of a namespace without a scope.
+pub(super) fn describe_left_open(
+    namespace: &str,
+    objects: &[&Resource],
+    index: &Index,
+) -> Option<UserMessage> {
+    let protection = Protection::of(namespace, objects.iter().copied());
+    let open = without_policy(&protection, namespace, objects.first()?.backend(), index);
+    open.first()?;
+
+    let text = format!("these stay open in at least one direction: {}", list_some(open, 5));
+    let command =
+        Subcommand::Promote.with([&format!("namespace/{namespace}"), "--scope", "workload"]);
+    Some(Level::Info.message(text).with_hint(advice!["to give each its policies, run ", command]))
 }
 
 /// The lasting workloads that are open although nobody has chosen that.

@@ -3,17 +3,16 @@
 use std::collections::BTreeSet;
 
 use netenf_analysis::endpoint::EndpointPattern;
+use netenf_analysis::preflight::{Check, CheckName};
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::request::{Answer, Request};
 use netenf_analysis::recorded_traffic::{NotJudged, RecordedTraffic, Release};
 use netenf_api::Mode;
-use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::translation;
 use netenf_proposals::connection::{ConnectionKey, End};
 use netenf_proposals::render;
 
-use crate::message::{Level, UserMessage};
 use crate::store_view::StoreView;
 use crate::table::{Connection, Table, workload_of};
 
@@ -54,12 +53,12 @@ pub(super) fn take_waiting(
     waiting
 }
 
-/// Names the connections of a release that the other end has refused.
-pub(super) fn warn_of_refused(
+/// Fails for the connections of a release that the other end has refused.
+pub(super) fn check_refused(
     traffic: &RecordedTraffic,
     release: &Release,
     table: &Table,
-) -> Option<UserMessage> {
+) -> Option<Check> {
     let is_of_release = |request: &&Request| {
         let key = request.key();
         let mut keys = key.for_namespaces().into_iter().chain([key]);
@@ -71,8 +70,9 @@ pub(super) fn warn_of_refused(
         .map(|request| format!("{} ({})", request.key(), request.describe_answer()))
         .collect();
 
-    let text = format!("these stay blocked: {}", list_some(&names, 5));
-    (!names.is_empty()).then(|| Level::Warning.message(text))
+    let message = "connections of the release that another namespace has refused";
+    let hint = "remove them from the manifests, or ask that namespace again";
+    Check::listing(CheckName::Blocked, message, names, hint)
 }
 
 /// The workloads of other namespaces with which a release has new connections, if the user cannot

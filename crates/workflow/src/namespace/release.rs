@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use netenf_analysis::preflight::{self, CheckName};
+use netenf_analysis::preflight::{self, Check, CheckName};
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::{RecordedTraffic, Release, subject};
 use netenf_api::{Backend, Mode};
@@ -13,17 +13,17 @@ use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, Workload};
 use netenf_objects::Index;
 use netenf_proposals::lifecycle::{Resource, Verb};
-use netenf_proposals::text;
+use netenf_proposals::{advice, text};
 
 use super::release_report::{ReleaseReport, accept_kinds};
-use super::{NamespacePlan, open_workloads, other_ends, summary};
+use super::{NamespacePlan, folder_checks, open_workloads, other_ends, summary};
 use crate::allow::allow_between;
 use crate::default_deny::is_default_deny;
 use crate::message::{Level, RequestError, UserMessage};
 use crate::own_policy::{self, pods_of};
 use crate::peer_selector::is_for;
 use crate::plan::Plan;
-use crate::promote::{PromoteRequest, warn_of_first_connections};
+use crate::promote::{PromoteRequest, describe_first_connections};
 use crate::release_policies::policies_for_release;
 use crate::store_view::StoreView;
 use crate::table::{Connection, Evaluation, workload_of};
@@ -69,23 +69,26 @@ pub(super) fn prepare(
         preflight::accept_failures(&mut checks, &request.requirements);
         plan.checks.push((policy.key(), checks));
     }
-    plan.warnings.extend(summary::shared_labels(store, index, &new));
-    let closed_ports = warn_of_closed_ports(index, release, &all, &undecided);
-    plan.warnings.extend(closed_ports.clone());
-    plan.warnings.extend(summary::warn_of_wide_rules(index, &Vec::from_iter(&new)));
-    plan.warnings.extend(warn_of_inherited_rules(store, traffic, release, &undecided));
-    let mut report = ReleaseReport::new(store, request, (traffic, release), &all, &mut plan);
-    let cut = report_cut_connections(request, traffic, release, &all);
-    let refused = other_ends::warn_of_refused(traffic, release, &table);
-    report.has_findings |= closed_ports.is_some() || cut.is_some() || refused.is_some();
-    plan.warnings.extend(cut.into_iter().chain(refused));
-
-    plan.warnings.extend(open_workloads::warnings(store, &release.namespace, request, &new, index));
+    plan.effects.extend(summary::shared_labels(store, index, &new));
+    plan.effects.extend(summary::describe_wide_rules(index, &Vec::from_iter(&new)));
+    plan.effects.extend(describe_inherited_rules(store, traffic, release, &undecided));
+    let open =
+        open_workloads::describe_after_release(store, &release.namespace, request, &new, index);
+    plan.effects.extend(open);
     // A Deployment recovers from a failed first connection, and a hook fails the release.
     let has_jobs = release.workloads.keys().any(Workload::is_short_lived);
     if has_jobs && all.iter().any(|policy| policy.backend() == Backend::Kubernetes) {
-        plan.warnings.extend(warn_of_first_connections(index));
+        plan.effects.extend(describe_first_connections(index));
     }
+
+    let (report, mut checks) = ReleaseReport::new(store, request, (traffic, release), &all);
+    checks.extend(check_closed_ports(index, release, &all, &undecided));
+    checks.extend(check_cut_connections(traffic, release, &all));
+    checks.extend(other_ends::check_refused(traffic, release, &table));
+    checks.extend(preflight::check_unread(&traffic.unread));
+    checks.extend(folder_checks::find(store, traffic, &release.namespace, &[]));
+    plan.add_checks(&release.namespace, checks, &request.requirements);
+
     if undecided.is_empty()
         && waiting.is_empty()
         && report.unaccepted_kinds.is_empty()
@@ -108,45 +111,42 @@ pub(super) fn prepare(
     })
 }
 
-/// Names the Service ports without a client of the workloads that are not deployed yet. A second check
+/// Fails for the Service ports without a client of the workloads that are not deployed yet. A second check
 /// finds their policies stored, and must say the same.
-fn warn_of_closed_ports(
+fn check_closed_ports(
     index: &Index,
     release: &Release,
     policies: &[&Resource],
     undecided: &[Connection],
-) -> Option<UserMessage> {
+) -> Option<Check> {
     let mut of_new_workloads = policies.to_vec();
     of_new_workloads.retain(|policy| {
         workload_of(&subject(policy)).is_some_and(|workload| release.is_new(&workload))
     });
     let allow = allow_between("CLIENT", "SERVER", "PORT").with(["-f", "MANIFESTS"]);
     let allow = allow.in_namespace(&release.namespace);
-    summary::warn_of_closed_ports(index, &of_new_workloads, undecided, allow)
+    Check::listing(
+        CheckName::Unseen,
+        "new Service ports without a known client, which would be closed to everyone",
+        Vec::from_iter(summary::closed_ports(index, &of_new_workloads, undecided)),
+        advice!["for each client, run ", allow],
+    )
 }
 
-/// An error if the release's own policies would deny recorded connections, or a warning if the user
-/// accepts that.
-fn report_cut_connections(
-    request: &PromoteRequest,
+/// Fails if the release's own policies would deny recorded connections.
+fn check_cut_connections(
     traffic: &RecordedTraffic,
     release: &Release,
     policies: &[&Resource],
-) -> Option<UserMessage> {
+) -> Option<Check> {
     let changed = &release.difference.policies;
     let cut = preflight::find_cut_connections(&traffic.index, &traffic.edges, changed, policies);
-    if cut.is_empty() {
-        return None;
-    }
-
-    let connections = list_some(cut, 5);
-    let text =
-        format!("the policies in the manifests would deny recorded connections: {connections}");
-    if request.requirements.accept.contains(&CheckName::Blocked) {
-        return Some(Level::Warning.message(text));
-    }
-    let hint = "add rules for them to these policies, or accept that with --accept blocked";
-    Some(Level::Error.message(text).with_hint(hint))
+    Check::listing(
+        CheckName::Blocked,
+        "recorded connections that the policies in the manifests would deny",
+        cut.iter().map(ToString::to_string).collect(),
+        "add rules for them to these policies",
+    )
 }
 
 /// Fails for a chart that was rendered for another namespace. Nothing would seem to be new.
@@ -165,7 +165,7 @@ pub(super) fn require_namespace(release: &Release) -> Result<(), RequestError> {
 }
 
 /// Names the new workloads that the policies of others select. Another run of a Job is not new.
-fn warn_of_inherited_rules(
+fn describe_inherited_rules(
     store: &impl StoreView,
     traffic: &RecordedTraffic,
     release: &Release,
@@ -177,7 +177,7 @@ fn warn_of_inherited_rules(
         former.is_none() && (is_asked || !workload.is_short_lived())
     });
     let goals = store.protection(&release.namespace).goals();
-    let warnings = new.filter_map(|(workload, _)| {
+    let texts = new.filter_map(|(workload, _)| {
         let (peer, labels) = (own_policy::peer_of(workload), traffic.index.labels(workload)?);
         let selecting = store.objects_in(&release.namespace).filter(|policy| {
             policy.as_policy().is_some()
@@ -199,5 +199,5 @@ fn warn_of_inherited_rules(
             list_some(others, 5)
         ))
     });
-    warnings.map(|text| Level::Warning.message(text)).collect()
+    texts.map(|text| Level::Info.message(text)).collect()
 }

@@ -3,33 +3,31 @@
 //! A new custom resource of an unknown kind stops the check until a person accepts the kind. That
 //! answer is kept in an annotation of one policy of the namespace.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use netenf_analysis::endpoint::EndpointPattern;
-use netenf_analysis::preflight::CheckName;
+use netenf_analysis::preflight::{Check, CheckName};
 use netenf_analysis::query::qualified_name;
 use netenf_analysis::recorded_traffic::{NotJudged, RecordedTraffic, Release};
 use netenf_analysis::unchecked::{UncheckedConnection, UncheckedKind};
 use netenf_analysis::wider_policy::{WiderPolicy, find_wider_policies};
 use netenf_api::metadata::{ACCEPTED_KINDS_ANNOTATION, is_of_boundary};
 use netenf_learn::wording::{list_some, setting_name};
-use netenf_learn::{Direction, Workload};
+use netenf_learn::{ClusterLookup as _, Direction, Workload};
 use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::boundary::fit_to_neighbors;
 use netenf_proposals::default_deny::is_for_all_pods;
 use netenf_proposals::lifecycle::{Resource, Stored};
+use netenf_proposals::protection::Scope;
 use netenf_proposals::text::Subcommand;
 
-use crate::message::{Level, UserMessage};
+use crate::own_policy::pods_of;
 use crate::plan::Plan;
 use crate::promote::PromoteRequest;
 use crate::store_view::StoreView;
 use crate::table_gap;
-
-/// The most warnings about what other policies open.
-const MAX_OPENED: usize = 10;
 
 /// The changes of a release that are no question about a connection.
 #[derive(Debug, Default)]
@@ -40,19 +38,16 @@ pub struct ReleaseReport {
     pub unaccepted_kinds: BTreeSet<String>,
     /// What other policies than ours open.
     pub opened: Vec<WiderPolicy>,
-    /// Whether a check has found a connection that the release may lose.
-    pub has_findings: bool,
 }
 
 impl ReleaseReport {
-    /// Compares `release` with `policies`, whose checks are in `plan`, and adds its warnings there.
+    /// Compares `release` with `policies`, and also returns the checks that fail.
     pub(super) fn new(
         store: &impl StoreView,
         request: &PromoteRequest,
         (traffic, release): (&RecordedTraffic, &Release),
         policies: &[&Resource],
-        plan: &mut Plan,
-    ) -> Self {
+    ) -> (Self, Vec<Check>) {
         let mut unaccepted_kinds = BTreeSet::new();
         if !request.requirements.accept.contains(&CheckName::NewKinds) {
             unaccepted_kinds = unanswered_kinds(store, release);
@@ -71,70 +66,49 @@ impl ReleaseReport {
         }
         let opened = find_wider_policies(index, &models, release);
 
-        // What other policies have always denied is no effect of the release.
-        let changes_policies = !release.difference.policies.is_empty();
-        let mut checks = plan.checks.iter().flat_map(|(_, checks)| checks);
-        let has_findings = checks.any(|check| check.name != CheckName::Blocked || changes_policies);
-
         let mut not_judged = release.difference.not_judged.clone();
         not_judged.extend(calls_to_unknown_api_server(index, release));
         not_judged.extend(super::other_ends::find_unseen(store, traffic, release));
         let since = store.now().0.as_second().saturating_sub(request.requirements.min_window);
         let unread = table_gap::describe_unreadable(traffic, &release.namespace, since);
         not_judged.extend(unread.map(|gap| NotJudged::new("recorded connections".to_owned(), gap)));
-        let mut report = Self { not_judged, unaccepted_kinds, opened, has_findings };
-        plan.warnings.extend(report.warn_of_not_judged());
-        plan.warnings.extend(warn_of_unknown_servers(release));
-        plan.warnings.extend(report.warn_of_opened());
 
-        report.not_judged.extend(unknown_servers(release).map(|call| {
+        // A new kind has an answer of its own.
+        let unknown = not_judged.iter().filter(|change| change.new_kind.is_none());
+        let unknown = unknown.map(|change| format!("{}: {}", change.object, change.reason));
+        let mut checks = Vec::from_iter(Check::listing(
+            CheckName::Unknown,
+            "changes that were not checked",
+            unknown.collect(),
+            "allow the connections that they add",
+        ));
+        checks.extend(Check::listing(
+            CheckName::Open,
+            "cases in which other policies allow more for the release's pods",
+            opened.iter().map(ToString::to_string).collect(),
+            "policies add up, so narrow or remove these",
+        ));
+
+        let mut servers: Vec<_> = unknown_servers(release).collect();
+        servers.retain(|call| may_be_denied(store, index, policies, &call.workload));
+        checks.extend(check_unknown_servers(release, &servers));
+        not_judged.extend(servers.iter().map(|call| {
             let reason =
                 format!("the manifests do not show the address in {}", setting_name(&call.place));
             NotJudged::new(qualified_name(&call.workload), reason)
         }));
-        report.not_judged.dedup();
-        report
+        not_judged.dedup();
+        (Self { not_judged, unaccepted_kinds, opened }, checks)
     }
 
-    /// Whether all changes were judged, and none opens or closes anything.
+    /// Whether all changes were judged, and none opens anything.
     pub fn is_empty(&self) -> bool {
-        self.not_judged.is_empty() && self.opened.is_empty() && !self.has_findings
+        self.not_judged.is_empty() && self.opened.is_empty()
     }
 
-    /// Whether `change` stops the check.
+    /// Whether `change` is of a kind that nobody has accepted.
     pub fn is_stopped_by(&self, change: &NotJudged) -> bool {
         change.new_kind.as_ref().is_some_and(|kind| self.unaccepted_kinds.contains(kind))
-    }
-
-    /// One warning for each reason, about the changes that stop nothing.
-    fn warn_of_not_judged(&self) -> Vec<UserMessage> {
-        let mut by_reason = BTreeMap::<&str, Vec<&str>>::new();
-        for change in self.not_judged.iter().filter(|change| !self.is_stopped_by(change)) {
-            by_reason.entry(&change.reason).or_default().push(&change.object);
-        }
-        by_reason
-            .into_iter()
-            .map(|(reason, objects)| format!("not checked: {}: {reason}", list_some(objects, 5)))
-            .map(|text| Level::Warning.message(text))
-            .collect()
-    }
-
-    fn warn_of_opened(&self) -> Vec<UserMessage> {
-        let mut texts: Vec<_> =
-            self.opened.iter().take(MAX_OPENED).map(ToString::to_string).collect();
-        if let more @ 1.. = self.opened.len().saturating_sub(MAX_OPENED) {
-            texts.push(format!(
-                "other policies open more in {more} further cases; -o json lists them"
-            ));
-        }
-
-        let mut warnings: Vec<_> =
-            texts.into_iter().map(|text| Level::Warning.message(text)).collect();
-        let hint =
-            "policies add up, so protect mode does not deny this; narrow or remove that policy";
-        let last = warnings.pop().map(|warning| warning.with_hint(hint));
-        warnings.extend(last);
-        warnings
     }
 }
 
@@ -206,19 +180,31 @@ fn unknown_servers(release: &Release) -> impl Iterator<Item = &UncheckedConnecti
     })
 }
 
-fn warn_of_unknown_servers(release: &Release) -> Option<UserMessage> {
-    let places: BTreeSet<_> =
-        unknown_servers(release).map(|call| setting_name(&call.place)).collect();
-    places.first()?;
-    let text = format!(
-        "the manifests do not show the addresses in these settings, so their connections may be blocked: {}",
-        list_some(places, 5)
-    );
+/// Whether our `policies` restrict what `client` may call in its own namespace, or anywhere.
+fn may_be_denied(
+    store: &impl StoreView,
+    index: &Index,
+    policies: &[&Resource],
+    client: &Workload,
+) -> bool {
+    let labels = index.labels(client).unwrap_or_default();
+    let restricts_egress = |policy: &&Resource| {
+        policy.direction() == Some(netenf_api::Direction::Egress)
+            && *policy.key().namespace == *client.namespace
+            && pods_of(policy).matches(&labels)
+    };
+    store.protection(&client.namespace).goals().ingress == Scope::Workload
+        || policies.iter().any(restricts_egress)
+}
+
+fn check_unknown_servers(release: &Release, calls: &[&UncheckedConnection]) -> Option<Check> {
+    let places: BTreeSet<_> = calls.iter().map(|call| setting_name(&call.place)).collect();
     let command =
         Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT", "-f", "MANIFESTS"]);
-    Some(
-        Level::Warning
-            .message(text)
-            .with_hint(advice!["allow each with ", command.in_namespace(&release.namespace)]),
+    Check::listing(
+        CheckName::Secrets,
+        "settings whose addresses the manifests do not show",
+        places.iter().map(ToString::to_string).collect(),
+        advice!["allow each server with ", command.in_namespace(&release.namespace)],
     )
 }

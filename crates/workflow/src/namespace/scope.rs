@@ -71,7 +71,7 @@ impl<'a, S: StoreView> Choice<'a, S> {
         let mut directions = self.scopes.directions(Scope::Namespace);
         let protection = self.store.protection(self.namespace);
         let mut tightened = self.scopes.directions(Scope::Workload);
-        if !request.adds_default_deny && tightened.any(|side| protection.boundary(side).is_some()) {
+        if request.skips_default_deny && tightened.any(|side| protection.boundary(side).is_some()) {
             return Err(RequestError::new(
                 format!("without a default-deny, the boundary of {} would stay", self.namespace),
                 "leave out --no-default-deny",

@@ -124,7 +124,8 @@ impl Namespaces {
             })
         });
         let own = names.iter().flat_map(|name| objects_of(store, name));
-        let all: Vec<&Resource> = own.map(|stored| &stored.object).chain(&closing).collect();
+        let mut all: Vec<&Resource> = own.map(|stored| &stored.object).chain(&closing).collect();
+        all.extend(names.iter().flat_map(|name| default_deny::in_protect_mode(store, name)));
         let table = Evaluation::new(&all, store.objects(), traffic).table;
         let default_denies = names.iter().flat_map(|name| default_deny::stored(store, name));
         let keys = all.into_iter().chain(default_denies.map(|stored| &stored.object));
@@ -319,7 +320,7 @@ fn lacks_policies(store: &impl StoreView, traffic: &RecordedTraffic, namespace: 
         .iter()
         .any(|stored| stored.object.as_proposal().is_some() && protection.is_open(&stored.object));
     let has_workloads = traffic.index.workload_labels(&namespace.into()).next().is_some();
-    let request = PromoteRequest::default();
+    let request = PromoteRequest { skips_default_deny: true, ..PromoteRequest::default() };
     has_open_proposal
         || (has_workloads
             && Closing::new(store, namespace, &request, traffic, protection.goals(), &mut stored)

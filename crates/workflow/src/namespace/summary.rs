@@ -15,12 +15,11 @@ use netenf_objects::index::ServedPort;
 use netenf_policy::{Endpoint, Peer, Policy, Protocol, Transport};
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::Resource;
-use netenf_proposals::text::Command;
 
 use crate::allow::allow_between;
 use crate::boundary;
 use crate::message::{Level, UserMessage};
-use crate::own_policy::warn_of_shared_labels;
+use crate::own_policy::describe_shared_labels;
 use crate::store_view::StoreView;
 use crate::table::Connection;
 
@@ -34,24 +33,26 @@ struct Server {
     policy: Policy,
 }
 
-/// One warning for each kind of finding in the `policies` of a namespace.
-pub(super) fn warnings(
+/// One line for each kind of finding in the `policies` of a namespace.
+pub(super) fn effects(
     index: &Index,
     policies: &[&Resource],
     undecided: &[Connection],
 ) -> Vec<UserMessage> {
     let allow = allow_between("CLIENT", "SERVER", "PORT");
-    let closed = warn_of_closed_ports(index, policies, undecided, allow);
-    closed.into_iter().chain(warn_of_wide_rules(index, policies)).collect()
+    let text =
+        "these Service ports have no rule for a client, so protect mode closes them to everyone";
+    let closed = describe(text, closed_ports(index, policies, undecided))
+        .map(|effect| effect.with_hint(advice!["if one has a client, run ", allow]));
+    closed.into_iter().chain(describe_wide_rules(index, policies)).collect()
 }
 
-/// Names the Service ports that no client may call. `allow` is the command that opens one.
-pub(super) fn warn_of_closed_ports(
+/// The Service ports that no client may call.
+pub(super) fn closed_ports(
     index: &Index,
     policies: &[&Resource],
     undecided: &[Connection],
-    allow: Command,
-) -> Option<UserMessage> {
+) -> BTreeSet<String> {
     let servers: Vec<_> = policies.iter().filter_map(|policy| Server::of(index, policy)).collect();
     let mut closed: BTreeSet<_> =
         servers.iter().flat_map(|server| server.closed_ports(index, &servers)).collect();
@@ -59,22 +60,19 @@ pub(super) fn warn_of_closed_ports(
     for question in undecided.iter().filter(|question| !question.is_guess()) {
         closed.remove(&format!("{} {}", question.server(), question.ports()));
     }
-
-    let text =
-        "these Service ports have no rule for a client, so protect mode closes them to everyone";
-    Some(warn_of(text, closed)?.with_hint(advice!["if one has a client, run ", allow]))
+    closed
 }
 
 /// Names the rules that admit more than their peer and their port.
-pub(super) fn warn_of_wide_rules(index: &Index, policies: &[&Resource]) -> Vec<UserMessage> {
+pub(super) fn describe_wide_rules(index: &Index, policies: &[&Resource]) -> Vec<UserMessage> {
     let servers = policies.iter().filter_map(|policy| Server::of(index, policy));
     let behind_tunnel = servers.filter(|server| server.admits_tunnel(index));
     let findings = [
-        warn_of(
+        describe(
             "a rule for a service account admits all of its workloads",
             shared_accounts(index, policies),
         ),
-        warn_of(
+        describe(
             "the mesh's tunnel lets each allowed client reach every port of these",
             behind_tunnel.map(|server| qualified_name(&server.workload)).collect(),
         ),
@@ -82,14 +80,14 @@ pub(super) fn warn_of_wide_rules(index: &Index, policies: &[&Resource]) -> Vec<U
     findings.into_iter().flatten().collect()
 }
 
-fn warn_of(text: &str, names: BTreeSet<String>) -> Option<UserMessage> {
+fn describe(text: &str, names: BTreeSet<String>) -> Option<UserMessage> {
     if names.is_empty() {
         return None;
     }
-    Some(Level::Warning.message(format!("{text}: {}", list_some(names, MAX_NAMED))))
+    Some(Level::Info.message(format!("{text}: {}", list_some(names, MAX_NAMED))))
 }
 
-/// Warns of the `new` policies whose labels are also those of other workloads.
+/// Names the `new` policies whose labels are also those of other workloads.
 pub(super) fn shared_labels(
     store: &impl StoreView,
     index: &Index,
@@ -97,7 +95,7 @@ pub(super) fn shared_labels(
 ) -> Vec<UserMessage> {
     let workloads: BTreeSet<_> =
         new.iter().filter_map(|policy| workload_of(&subject(policy))).collect();
-    workloads.iter().filter_map(|workload| warn_of_shared_labels(store, index, workload)).collect()
+    workloads.iter().filter_map(|workload| describe_shared_labels(store, index, workload)).collect()
 }
 
 impl Server {
@@ -170,11 +168,11 @@ fn shared_accounts(index: &Index, policies: &[&Resource]) -> BTreeSet<String> {
     let specs = policies.iter().filter_map(|policy| policy.as_policy()?.spec.istio.as_ref());
     let clients = specs.flat_map(|spec| &spec.rules).flat_map(|rule| &rule.from);
     let principals: BTreeSet<_> = clients.flat_map(|from| &from.source.principals).collect();
-    let describe = |principal: &String| {
+    let with_users = |principal: &String| {
         let (namespace, account) = parse_service_account(principal)?;
         let users = index.possible_users_of(&namespace.into(), account);
         let names = list_some(users.iter().map(|user| user.name.to_string()), MAX_NAMED);
         (users.len() > 1).then(|| format!("{namespace}/{account} ({names})"))
     };
-    principals.into_iter().filter_map(describe).collect()
+    principals.into_iter().filter_map(with_users).collect()
 }

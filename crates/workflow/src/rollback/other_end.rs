@@ -1,11 +1,12 @@
-//! Undoes an `allow` at the other ends of its connections, and behind a boundary.
+//! Undoes an `allow` or a `prune` at the other ends of its connections, and behind a boundary.
 //!
 //! These may have changed since, or have got rules for other peers from the same command. So they
-//! lose single rules, and do not return to a revision.
+//! lose or regain single rules, and do not return to a revision.
 
 use std::collections::BTreeSet;
 
 use netenf_api::{PeerRef, RuleEvidence};
+use netenf_proposals::default_deny::is_for_all_pods;
 use netenf_proposals::lifecycle::peer::violation_peer;
 use netenf_proposals::lifecycle::{
     self, MatchedEvidence, Resource, Revision, RuleKey, Stored, Verb, rules_with_evidence,
@@ -46,7 +47,7 @@ pub(super) fn remove_rules<S: StoreView>(
         }
         if !store.may_change(&key.namespace) {
             let text = format!("you may not change the {key}, so it keeps its rules");
-            plan.warnings.push(Level::Warning.message(text));
+            plan.follow_ups.push(Level::Error.message(text));
             continue;
         }
 
@@ -54,6 +55,59 @@ pub(super) fn remove_rules<S: StoreView>(
         for step in undone_steps(&revisions, restored) {
             let current = changes.get(store, &key).unwrap_or(other);
             if let Some(undone) = undo(current, step, (first_end, &to_other), plan) {
+                changes.set(store, undone);
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Adds the counterparts of the rules that `restored` regains, if the same `prune` has removed them.
+/// The `selected` objects are left to their own rollback.
+pub(super) fn restore_rules<S: StoreView>(
+    store: &S,
+    restored: &Restored<'_>,
+    selected: &[&Stored],
+    changes: &mut Changes,
+    plan: &mut Plan,
+) -> Result<(), S::Error> {
+    if restored.pruned_at.is_empty() {
+        return Ok(());
+    }
+    let first_end = &restored.object;
+    let regained = added_rules(first_end, Some(&restored.stored.object), first_end);
+
+    for Stored { object: other, .. } in store.objects() {
+        let key = other.key();
+        let to_other: Vec<_> = regained.iter().filter(|rule| reaches(rule, other)).collect();
+        if to_other.is_empty()
+            || other.direction() == first_end.direction()
+            || selected.iter().any(|stored| stored.object.key() == key)
+        {
+            continue;
+        }
+        if !store.may_change(&key.namespace) {
+            let text = format!("you may not change the {key}, so it may still lack its rules");
+            plan.follow_ups.push(Level::Error.message(text));
+            continue;
+        }
+
+        for steps in trusted_revisions(store, other, None)?.windows(2) {
+            let [before, step] = steps else { continue };
+            if step.verb != Verb::Prune || !restored.pruned_at.contains(&step.time) {
+                continue;
+            }
+
+            let mut pruned = added_rules(&before.object, Some(&step.object), &before.object);
+            pruned.retain(|rule| {
+                let has_port = |first: &&&RuleEvidence| {
+                    (first.protocol, first.port) == (rule.protocol, rule.port)
+                };
+                reaches(rule, first_end) && to_other.iter().any(has_port)
+            });
+            let current = changes.get(store, &key).unwrap_or(other);
+            let undone = lifecycle::with_pruned_rules(current, pruned.into_iter().cloned())?;
+            if !undone.has_same_spec(current) {
                 changes.set(store, undone);
             }
         }
@@ -116,7 +170,7 @@ fn without_rules<'a>(
     for rule in rules.into_iter().map(RuleKey::of).collect::<BTreeSet<_>>() {
         match lifecycle::refuse(&undone, &rule) {
             Ok(without_rule) => undone = without_rule,
-            Err(refusal) => plan.warnings.push(Level::Warning.message(refusal.to_string())),
+            Err(refusal) => plan.follow_ups.push(Level::Error.message(refusal.to_string())),
         }
     }
     (undone != *object).then_some(undone)
@@ -171,6 +225,13 @@ fn added_rules<'a>(
         MatchedEvidence::None => Vec::new(),
     });
     evidence.collect()
+}
+
+/// Whether the rule's peer is among the pods of `object`, or includes them.
+fn reaches(rule: &RuleEvidence, object: &Resource) -> bool {
+    let is_same_namespace = rule.peer.namespace == object.metadata().namespace;
+    selects(rule, object)
+        || (is_same_namespace && (is_for_all_pods(object) || rule.peer.name.is_none()))
 }
 
 /// Whether the rule's peer is the workload of `object`, or another one with its selector.

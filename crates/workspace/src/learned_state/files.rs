@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::coverage::RecordedInput;
 use netenf_learn::PeerType;
 use netenf_learn::name::is_namespace_name;
 use netenf_learn::proposal::ObservedEdge;
@@ -148,6 +149,17 @@ impl StateFiles {
             part.normalize(room);
             room -= part.edges.len();
             self.changed.insert(name);
+        }
+    }
+
+    /// Forgets the problems of the recordings that `inputs` replace.
+    pub(crate) fn forget_unreadable(&mut self, inputs: &[RecordedInput]) {
+        let is_replaced =
+            |earlier: &mut RecordedInput| inputs.iter().any(|input| input.replaces(earlier));
+        for (name, part) in &mut self.parts {
+            if part.unreadable.extract_if(.., is_replaced).count() > 0 {
+                self.changed.insert(name.clone());
+            }
         }
     }
 

@@ -76,6 +76,7 @@ impl LearnedState {
         self.first = earlier(self.first.take(), other.first);
         self.last = later(self.last.take(), other.last);
         self.extend_active(other.active);
+        self.unreadable.extend(other.unreadable);
         self.nodes.extend(other.nodes);
         self.edges.extend(other.edges);
         self.attempts.extend(other.attempts);
@@ -89,6 +90,8 @@ impl LearnedState {
         self.join_unassigned(LIMITS.unassigned);
         self.add_denials(Vec::new());
         self.limit_attempts();
+        self.unreadable.sort();
+        self.unreadable.dedup();
         truncate(&mut self.nodes, LIMITS.nodes, &mut self.dropped.nodes);
     }
 

@@ -43,6 +43,7 @@ pub(super) fn write(part: &LearnedState) -> serde_json::Result<String> {
         first: part.first.clone(),
         last: part.last.clone(),
         recorded: part.recorded.clone(),
+        unreadable: part.unreadable.clone(),
         ..LearnedState::default()
     };
     let active = part.active.iter().flat_map(|(name, time)| {

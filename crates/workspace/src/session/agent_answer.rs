@@ -11,11 +11,13 @@ use netenf_api::metadata::{
 };
 use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
 use netenf_client::{Answer, ClusterStore};
-use netenf_proposals::advice;
+use netenf_proposals::lifecycle::has_time_limit;
 use netenf_proposals::native_policy::NativePolicyKind;
 use netenf_proposals::text::{Advice, Subcommand};
+use netenf_proposals::{advice, boundary};
+use netenf_reconcile::end_of_overlap;
 use netenf_store::{Resource, ResourceKey, Store as _};
-use netenf_workflow::{Level, UserMessage, command_for};
+use netenf_workflow::{Level, StoreView as _, UserMessage, command_for};
 use serde_json::Value;
 
 use super::Session;
@@ -48,7 +50,7 @@ impl Session {
             problems.extend(problem.map(|condition| condition.message.clone()));
             ends.extend(object.annotation(REVERT_AT_ANNOTATION).map(str::to_owned));
         })?;
-        self.report(problems.into_iter().map(|text| Level::Warning.message(text)));
+        self.report(problems.into_iter().map(|text| Level::Note.message(text)));
         Ok((exit, ends.pop_first()))
     }
 
@@ -61,12 +63,16 @@ impl Session {
         let timeout = self.workspace.timeout.unwrap_or(DEFAULT_TIMEOUT);
         let Some(store) = self.api_server().filter(|_| !timeout.is_zero()) else { return Ok(exit) };
         let mut exit = exit;
+        let mut start_of_blocking = None;
         for key in self.written.take() {
             let Some(answer) = await_answer(store, &key, timeout, &self.workspace).transpose()
             else {
-                self.report([Level::Warning.message("the agent may not have acted yet")]);
+                self.report([Level::Note.message("the agent may not have acted yet")]);
                 break;
             };
+            if let Ok(object) = &answer {
+                start_of_blocking = start_of_blocking.max(self.start_of_blocking(object));
+            }
             match answer.and_then(|object| check_answer(&object).map(|()| report(&object))) {
                 Err(error) if error.exit() == Exit::Negative => {
                     self.report([UserMessage::from(&error)]);
@@ -75,7 +81,24 @@ impl Session {
                 other => other?,
             }
         }
+        self.report(start_of_blocking.map(|time| {
+            Level::Info.message(format!(
+                "blocking begins at {time}, and with it the trial; until then the boundary still admits these connections"
+            ))
+        }));
         Ok(exit)
+    }
+
+    /// When a policy on trial begins to block, if the boundary of its direction still delays that.
+    pub(crate) fn start_of_blocking(&self, object: &Resource) -> Option<jiff::Timestamp> {
+        let name = boundary::name(object.direction()?);
+        let boundary = self.find(&ResourceKey::policy(object.key().namespace, name))?;
+        if boundary.object.mode_in_force() != Some(Mode::Protect) || !has_time_limit(object) {
+            return None;
+        }
+
+        let now = self.now();
+        Some(end_of_overlap(object.as_policy()?, &now)).filter(|start| *start > now.0)
     }
 }
 
@@ -218,7 +241,7 @@ fn enforcement(object: &Resource) -> Option<&Condition> {
 fn report_state(object: &Resource, reporter: &Reporter) {
     let key = object.key();
     if let Some(enforced) = enforcement(object) {
-        let level = if enforced.status == "True" { Level::Info } else { Level::Warning };
+        let level = if enforced.status == "True" { Level::Info } else { Level::Note };
         reporter.send([level.message(format!("{key}: {}", enforced.message))]);
     }
     if let Some(time) = object.annotation(REVERT_AT_ANNOTATION) {

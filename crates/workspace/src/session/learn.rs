@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_analysis::coverage::RecordedInput;
 use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
@@ -34,6 +35,8 @@ pub struct LearnOptions {
     pub limits: Limits,
     /// Whether the result contains the proposals, which use much memory.
     pub returns_proposals: bool,
+    /// The recordings. The folder remembers each problem until that recording is learned again.
+    pub inputs: Vec<RecordedInput>,
 }
 
 /// What learning changed in the folder.
@@ -134,6 +137,8 @@ impl Session {
         state.extend_active(times.into_activity(&learned.edges, index));
         state.add_attempts(&learned, index);
         state.add_denials(with_known_cause(denials, &learned));
+        state.add_unreadable(&options.inputs);
+        files.forget_unreadable(&options.inputs);
         files.add(state, options.namespace.as_deref(), index);
         changes.apply(&files)?;
         Ok((learned, result))

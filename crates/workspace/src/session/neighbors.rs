@@ -72,7 +72,7 @@ impl Session {
             let text =
                 format!("not checked: you may not read the Services {}", list_some(missing, 5));
             let hint = "a promoter's command without --dry-run asks the agent about them";
-            session.report([Level::Warning.message(text).with_hint(hint)]);
+            session.report([Level::Note.message(text).with_hint(hint)]);
         }
         Ok(session)
     }

@@ -11,12 +11,13 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_loader::StateArgs;
 use netenf_objects::Index;
 use netenf_policy::ExtendedSupport;
-use netenf_store::{ResourceKey, Revision, Stored};
-use netenf_workflow::{Level, NamespacePlan, NamespacePlans, Plan, StoreView};
+use netenf_store::{Resource, ResourceKey, Revision, Stored};
+use netenf_workflow::{Level, Plan, StoreView};
 
 use super::{Session, local_user};
 use crate::cluster::Cluster;
 use crate::error::{CommandError, Exit};
+use crate::step::{Outcomes, Targets};
 
 const UNREADABLE_OBJECTS: &str = "these objects cannot be read, so rules for tunnels and Services may be missing; save them again";
 
@@ -32,34 +33,42 @@ impl Session {
         Ok(exit)
     }
 
-    /// [`Self::write_plan`] for a whole namespace, without the messages about single objects.
-    pub fn write_namespace_plan(&self, plan: &mut Plan) -> Result<Exit, CommandError> {
-        remove_details(plan);
-        self.write_plan(plan)
-    }
-
-    /// [`Self::write_namespace_plan`] for several namespaces. On a cluster, a write that fails becomes
-    /// the outcome of its namespace, and the others continue.
+    /// Reports the notes of the outcomes of a step, and writes their changes. On a cluster, a write that
+    /// fails becomes the outcome of its namespace, and the others continue.
     pub fn write_each(
         &self,
-        outcomes: &mut NamespacePlans<CommandError>,
+        outcomes: &mut Outcomes,
+        targets: &Targets,
     ) -> Result<(), CommandError> {
-        let (mut changes, mut revisions) = (Vec::new(), Vec::new());
+        // Each write reads a folder again, so a folder gets all changes together.
+        let writes_once = !self.is_cluster() || self.writes_manifests();
+        let mut changes = Vec::new();
+        let mut revisions = Vec::new();
+        let mut is_accepted = false;
         for outcome in outcomes.values_mut() {
-            let Ok(NamespacePlan { plan, .. }) = outcome else { continue };
-            remove_details(plan);
+            let Ok(accepted) = outcome else { continue };
+            is_accepted |= !accepted.is_refused() && !accepted.plan.has_errors();
+            let plan = &mut accepted.plan;
+            if targets.are_whole() {
+                plan.remove_details();
+            }
             self.report(plan.notes.iter().chain(&plan.warnings).cloned());
-            changes.append(&mut plan.operations);
+
+            changes.extend(plan.operations.iter().cloned());
             revisions.append(&mut plan.revisions);
-            if self.is_cluster()
+            if !writes_once
                 && !changes.is_empty()
                 && let Err(error) = self.write(mem::take(&mut changes), mem::take(&mut revisions))
             {
                 *outcome = Err(error);
             }
         }
-        // Each write reads a folder again, so a folder gets all changes together.
-        if changes.is_empty() { Ok(()) } else { self.write(changes, revisions) }
+
+        // An empty write still tidies a folder and completes its manifests, which a refusal must not.
+        if writes_once && (is_accepted || !changes.is_empty()) {
+            self.write(changes, revisions)?;
+        }
+        Ok(())
     }
 
     /// The objects of the cluster. A user who may not list all gets those of the listed namespace.
@@ -122,6 +131,16 @@ impl StoreView for Session {
         Ok(revisions)
     }
 
+    fn missing_files(&self, namespace: &str) -> Vec<Resource> {
+        let Some(store) = self.folder() else { return Vec::new() };
+        let is_missing = |name: &str| {
+            let key = ResourceKey::policy(namespace, name);
+            self.find(&key).or(self.find(&key.counterpart())).is_none()
+        };
+        let revisions = store.last_revisions(namespace, is_missing).unwrap_or_default();
+        revisions.into_iter().map(|revision| revision.object).collect()
+    }
+
     fn traffic(&self) -> Result<RecordedTraffic, CommandError> {
         match self.cluster() {
             Some(_) => Ok(RecordedTraffic::of_cluster(
@@ -149,7 +168,7 @@ impl StoreView for Session {
             let state = self.or_remembered(&StateArgs::default());
             // Allowing a connection may end an outage, and works without the objects.
             let index = self.workspace.read_index(&state, None).unwrap_or_else(|_| {
-                self.report([Level::Warning.message(UNREADABLE_OBJECTS)]);
+                self.report([Level::Note.message(UNREADABLE_OBJECTS)]);
                 Index::default()
             });
             self.remembered.get_or_init(|| index);
@@ -213,12 +232,5 @@ impl StoreView for Session {
         let denials = self.drops.get_or_init(|| self.workspace.drops_of_agent(&mut notes)).clone();
         self.report(notes.into_iter().map(|note| Level::Note.message(note)));
         Ok(denials)
-    }
-}
-
-/// Removes the messages about single objects.
-fn remove_details(plan: &mut Plan) {
-    for messages in [&mut plan.notes, &mut plan.follow_ups] {
-        messages.retain(|message| message.level != Level::Info);
     }
 }

@@ -105,7 +105,7 @@ impl Session {
             }
             if let Err(error) = result {
                 let text = format!("a preflight may still ask about the old connections: {error}");
-                self.report([Level::Warning.message(text)]);
+                self.report([Level::Note.message(text)]);
             }
         }
     }

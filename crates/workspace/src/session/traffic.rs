@@ -14,8 +14,7 @@ use netenf_learn::proposal::{LearningResult, ObservedEdge, Peer};
 use netenf_learn::{ClusterLookup as _, PeerType};
 use netenf_loader::{ClusterObjects, Manifests, StateArgs};
 use netenf_objects::Index;
-use netenf_proposals::advice;
-use netenf_store::{Resource, ResourceKey};
+use netenf_store::ResourceKey;
 use netenf_workflow::{Level, StoreView as _, UserMessage};
 
 use super::Session;
@@ -148,20 +147,6 @@ impl Session {
         Ok(state.traffic(index))
     }
 
-    /// Reports what `objects` would block. That this is unknown does not stop the command.
-    pub fn report_preflight(
-        &self,
-        objects: &[&Resource],
-        traffic: Result<&RecordedTraffic, &CommandError>,
-    ) {
-        self.report(match traffic {
-            Ok(traffic) => netenf_workflow::preflight_warnings(self, objects, traffic),
-            Err(error) => vec![
-                Level::Warning.message(advice!["the preflight did not run: ", error.as_advice()]),
-            ],
-        });
-    }
-
     /// The recorded and the declared traffic.
     pub fn expected_traffic(&self, state: &StateArgs) -> Result<RecordedTraffic, CommandError> {
         self.expected_traffic_in(state, self.workspace.namespace.as_deref())
@@ -186,7 +171,7 @@ impl Session {
         {
             manifests.read_deployed(cluster, &mut running, namespace);
         }
-        let Declared { connections: declared, unchecked, discovering, .. } =
+        let Declared { connections: declared, unchecked, unread_addresses, discovering, .. } =
             running.to_expected(&objects.index);
         let unread = objects.unreadable();
         let mut hooks = running.hooks();
@@ -194,6 +179,7 @@ impl Session {
         let mut traffic = RecordedTraffic {
             declared,
             unchecked,
+            unread_addresses,
             unread,
             discovering,
             ..self.traffic_with(index)?
@@ -231,11 +217,10 @@ impl Session {
         }
 
         if let Some(cluster) = self.connection() {
-            match cluster.flow_source(None) {
-                Some(source) => traffic.set_source(&source, cluster.server_time()),
-                None => self.report([Level::Warning.message(
-                    "cannot read the FlowSource, so it is unknown whether flows still arrive",
-                )]),
+            match cluster.read_flow_source(None) {
+                Ok(Some(source)) => traffic.set_source(&source, cluster.server_time()),
+                Ok(None) => {}
+                Err(_) => traffic.is_source_unread = true,
             }
         }
         Ok(traffic)

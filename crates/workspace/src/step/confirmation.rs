@@ -1,16 +1,12 @@
-//! Ends the trial of a namespace, and keeps its policies in force.
+//! Ends a trial, and keeps its policies in force.
 
-use netenf_analysis::preflight::LATE_FLOWS;
-use netenf_client::{ClientError, Connection};
+use netenf_analysis::preflight::{Check, CheckName, LATE_FLOWS, Requirements};
+use netenf_client::Connection;
 use netenf_loader::StateArgs;
-use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{Resource, end_of_trial};
-use netenf_proposals::text::Subcommand;
-use netenf_workflow::{
-    self as workflow, LOADING_TIME, Level, NamespacePlan, StoreView as _, UserMessage,
-};
+use netenf_proposals::lifecycle::{Resource, Stored, end_of_trial, has_time_limit};
+use netenf_workflow::{self as workflow, LOADING_TIME, NamespacePlan, StoreView as _, Target};
 
-use super::namespace_set::{NamespaceSet, Outcomes, only};
+use super::targets::{Outcomes, Targets};
 use crate::denial_reports::DenialReports;
 use crate::error::CommandError;
 use crate::session::Session;
@@ -18,90 +14,80 @@ use crate::session::Session;
 /// The seconds that are left for reading and writing after the wait.
 const TIME_TO_CONFIRM: i64 = 30;
 
-/// The outcome of [`confirm`].
+/// The outcome of [`confirm`] for one namespace.
 #[derive(Debug)]
 pub struct Confirmation {
     /// The changes, and what stands in their way.
     pub outcome: NamespacePlan,
-    /// The reasons why a trial without violations may prove nothing.
-    pub doubts: Vec<UserMessage>,
     /// The seconds to wait for late flows. The caller then runs the step again, without a wait.
     pub wait: i64,
 }
 
-/// [`confirm_each`] for one namespace.
+/// Confirms the trial of each target, unless it has blocked an undecided connection or was not watched.
+/// `wait` replaces the usual time for late flows.
 pub fn confirm(
     session: &Session,
-    namespace: &str,
-    wait: Option<i64>,
-) -> Result<Confirmation, CommandError> {
-    only(confirm_each(session, &namespace.into(), wait)?)
-}
-
-/// Confirms the trial of each namespace, unless it has blocked an undecided connection or was not
-/// watched. `wait` replaces the usual time for late flows.
-pub fn confirm_each(
-    session: &Session,
-    namespaces: &NamespaceSet,
+    targets: &Targets,
+    requirements: &Requirements,
     wait: Option<i64>,
 ) -> Result<Outcomes<Confirmation>, CommandError> {
     session.require_applied()?;
-    let lease = session.workspace().connection().map(Connection::require_lease_held);
-    session.include_whole_namespace();
-    let traffic = session.expected_traffic_in(&StateArgs::default(), namespaces.only())?;
+    if targets.are_whole() {
+        session.include_whole_namespace();
+    }
+    let traffic = session.expected_traffic_in(&StateArgs::default(), targets.only())?;
     let reports = DenialReports::read(session.workspace());
+    let mut doubts = reports.checks();
+    if let Some(Err(error)) = session.workspace().connection().map(Connection::require_lease_held) {
+        doubts.push(Check::failed(CheckName::Source, error.to_string(), error.next_step()));
+    }
 
-    let confirm = |namespace: &str| {
-        if let Some(Err(error)) = &lease {
-            return Err(stopped_agent(namespace, error));
-        }
-        let outcome = workflow::confirm_namespace(session, namespace, &traffic)?;
-        Ok(with_wait(session, namespace, outcome, &reports, wait))
+    let mut namespaces = targets.with_policies(session, || Ok(&traffic.index))?;
+    let is_on_trial = |namespace: &String| {
+        let selected = targets.in_namespace(namespace).stored(session);
+        selected.iter().any(|stored| has_time_limit(&stored.object))
     };
-    let names = namespaces.with_policies(session, || Ok(&traffic.index))?;
-    Ok(names.into_iter().map(|name| (name.clone(), confirm(&name))).collect())
-}
-
-/// Adds the time to wait for late flows.
-fn with_wait(
-    session: &Session,
-    namespace: &str,
-    mut outcome: NamespacePlan,
-    reports: &DenialReports,
-    wait: Option<i64>,
-) -> Confirmation {
-    let doubts = reports.warnings().collect();
-
-    // If no report of a blocked connection can arrive, there is nothing to wait for.
-    if wait == Some(0) || outcome.plan.operations.is_empty() || reports.are_missing() {
-        return Confirmation { outcome, doubts, wait: 0 };
+    if !targets.are_whole() && namespaces.iter().any(is_on_trial) {
+        namespaces.retain(is_on_trial);
     }
-    let wait = time_to_wait(session, namespace, wait).max(0);
-    if wait == 0 {
-        let warning = Level::Warning.message("the trial ends too soon to wait for late flows");
-        let command = Subcommand::Violations.with(["--watch"]).in_namespace(namespace);
-        outcome.plan.warnings.push(warning.with_hint(advice![command, " shows them"]));
-    }
-    Confirmation { outcome, doubts, wait }
+
+    let confirm = |target: Target<'_>| {
+        let mut outcome = workflow::confirm(session, target, requirements, &traffic)?;
+        let plan = &mut outcome.plan;
+        if !plan.operations.is_empty() {
+            plan.add_checks(target.namespace, doubts.clone(), requirements);
+        }
+
+        // If no report of a blocked connection can arrive, there is nothing to wait for.
+        if wait == Some(0) || plan.operations.is_empty() || reports.are_missing() {
+            return Ok(Confirmation { outcome, wait: 0 });
+        }
+        let wait = time_to_wait(session, &target.stored(session), wait).max(0);
+        if wait == 0 {
+            let message = "the trial ends too soon to wait for late flows";
+            let check = Check::failed(CheckName::Source, message, "start a longer one after it");
+            plan.add_checks(target.namespace, [check], requirements);
+        }
+        Ok(Confirmation { outcome, wait })
+    };
+    let targets = targets.in_each(&namespaces).into_iter();
+    Ok(targets.map(|target| (target.namespace.to_owned(), confirm(target))).collect())
 }
 
-/// The error if the agent has stopped, so that nothing reports what a trial blocks.
-fn stopped_agent(namespace: &str, error: &ClientError) -> CommandError {
-    let anyway = Subcommand::Confirm.with(["--all"]).in_namespace(namespace);
-    CommandError::negative(format!("nothing was confirmed in namespace {namespace}: {error}"))
-        .with_hint(advice![error.next_step(), "; ", anyway, " confirms anyway"])
-}
-
-/// The `wanted` seconds, or fewer if the trial would end meanwhile.
-fn time_to_wait(session: &Session, namespace: &str, wanted: Option<i64>) -> i64 {
+/// The `wanted` seconds, or fewer if the trial of `selected` would end meanwhile.
+fn time_to_wait(session: &Session, selected: &[&Stored], wanted: Option<i64>) -> i64 {
     let now = session.now().0.as_second();
+    let objects = || selected.iter().map(|stored| &stored.object);
 
     // Drops count only once the network has had time to load the new rules.
-    let rules = session.objects_in(namespace).flat_map(Resource::evidence);
+    let rules = objects().flat_map(Resource::evidence);
     let loaded_at = rules.filter_map(|rule| rule.effective_at.as_ref()).max();
     let loading = loaded_at.map_or(0, |time| time.0.as_second() - now);
-    let wanted = wanted.unwrap_or(LATE_FLOWS + loading.clamp(0, LOADING_TIME.as_secs()));
+    let starts = objects().filter_map(|object| session.start_of_blocking(object));
+    let overlap = starts.max().map_or(0, |start| start.as_second() - now);
+    let wanted =
+        wanted.unwrap_or(LATE_FLOWS + loading.clamp(0, LOADING_TIME.as_secs()).max(overlap));
 
-    let end = session.objects_in(namespace).filter_map(end_of_trial).min();
+    let end = objects().filter_map(end_of_trial).min();
     end.map_or(wanted, |end| wanted.min(end.as_second() - now - TIME_TO_CONFIRM))
 }

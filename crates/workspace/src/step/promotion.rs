@@ -1,134 +1,145 @@
-//! Monitors namespaces, protects them, and prepares one for a release.
+//! Monitors, protects and resumes policies, and checks a release.
 
 use std::cell::LazyCell;
 
 use netenf_analysis::recorded_traffic::RecordedTraffic;
-use netenf_api::Mode;
 use netenf_loader::StateArgs;
+use netenf_workflow::StoreView as _;
 use netenf_workflow::{
-    self as workflow, DEFAULT_TRIAL, NamespacePlan, Plan, PromoteRequest, StoreView as _,
+    self as workflow, DEFAULT_TRIAL, Level, NamespacePlan, Plan, PromoteRequest, Target,
 };
 
-use super::namespace_set::{NamespaceSet, Outcomes, only};
+use super::targets::{Outcomes, Targets, only};
 use crate::denial_reports::DenialReports;
 use crate::error::CommandError;
 use crate::other_backend;
 use crate::session::Session;
 
-/// The promotion of whole namespaces.
+/// A promotion.
 #[derive(Debug, Clone)]
 pub struct Promotion<'a> {
-    /// The namespaces.
-    pub namespaces: NamespaceSet,
+    /// What it is for.
+    pub targets: Targets,
     /// The objects that replace those of the cluster, and the manifests of a release.
     pub objects: &'a StateArgs,
-    /// The limits of the preflight, and the length of the trial. The step sets the rest.
+    /// The limits of the preflight, and the length of the trial. A length of zero skips the trial.
     pub request: PromoteRequest,
-    /// Whether later workloads stay open.
-    pub skips_default_deny: bool,
-    /// Whether an earlier attempt of the same command has begun to protect the namespace.
-    pub has_begun: bool,
+    /// Whether the objects include manifests to check. [`protect`] then changes no mode.
+    pub only_checks: bool,
 }
 
 impl<'a> Promotion<'a> {
-    /// A promotion with a default-deny.
+    /// A promotion that only checks if `objects` has the manifests of a release.
     pub fn new(
-        namespaces: impl Into<NamespaceSet>,
+        targets: impl Into<Targets>,
         objects: &'a StateArgs,
         request: PromoteRequest,
     ) -> Self {
-        let namespaces = namespaces.into();
-        Self { namespaces, objects, request, skips_default_deny: false, has_begun: false }
+        Self { targets: targets.into(), objects, request, only_checks: objects.manifests.is_some() }
     }
 }
 
-/// [`monitor_each`] for one namespace.
-pub fn monitor(session: &Session, step: &Promotion<'_>) -> Result<NamespacePlan, CommandError> {
-    only(monitor_each(session, step)?)
-}
-
 /// Gives each namespace its boundary, or each workload its policies, in monitor mode.
-pub fn monitor_each(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, CommandError> {
-    let request = PromoteRequest { mode: Mode::Monitor, ..step.request.clone() };
-    plan_each(session, step, |namespaces, traffic| {
-        workflow::monitor_namespaces(session, namespaces, &request, traffic)
+pub fn monitor(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, CommandError> {
+    plan_each(session, step, |targets, traffic| {
+        workflow::monitor(session, targets, &step.request, traffic)
     })
 }
 
-/// [`protect_each`] for one namespace.
-pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<NamespacePlan, CommandError> {
-    only(protect_each(session, step)?)
-}
-
-/// Switches all policies of each namespace to protect mode, unless one of its connections is undecided
-/// or one of its checks fails.
+/// Switches the policies of each target to protect mode, unless one of its connections is undecided or
+/// one of its checks fails. On a cluster, that starts a trial.
 ///
-/// With manifests, a namespace that has been protected before only gets what their release needs.
-pub fn protect_each(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, CommandError> {
-    let mut request = PromoteRequest {
-        mode: Mode::Protect,
-        adds_default_deny: !step.skips_default_deny,
-        ..step.request.clone()
-    };
-    plan_each(session, step, |namespaces, traffic| {
-        // A pipeline runs this before each release, so it must not undo a demotion.
-        if let Some(release) = &traffic.release
-            && !step.has_begun
-            && !session.phase(&release.namespace).is_before_protection()
-        {
+/// With the manifests of a release, a namespace only gets what the release needs.
+pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, CommandError> {
+    step.request.refuse_new_violations(session)?;
+    let revert_after = trial(session, step.request.revert_after);
+    let request = PromoteRequest { revert_after, ..step.request.clone() };
+
+    plan_each(session, step, |targets, traffic| {
+        if let Some(release) = &traffic.release {
             let outcome = workflow::prepare_release(session, &request, traffic, release);
             return Outcomes::from([(release.namespace.clone(), outcome.map_err(Into::into))]);
         }
 
-        // Only the agent can end a trial.
-        if session.is_cluster() {
-            request.revert_after.get_or_insert(DEFAULT_TRIAL);
-        }
-        let mut outcomes = workflow::protect_namespaces(session, namespaces, &request, traffic);
-
-        // A trial proves nothing if the agent cannot see what it blocks.
+        let mut outcomes = workflow::protect(session, targets, &request, traffic);
         let reports = LazyCell::new(|| DenialReports::read(session.workspace()));
-        for NamespacePlan { plan, .. } in outcomes.values_mut().flatten() {
+        for (namespace, outcome) in &mut outcomes {
+            let Ok(NamespacePlan { plan, goes_back: false, .. }) = outcome else { continue };
             if !plan.operations.is_empty() {
-                plan.warnings.extend(reports.warnings());
+                plan.add_checks(namespace, reports.checks(), &request.requirements);
             }
         }
-        outcomes
+        if step.only_checks {
+            outcomes.values_mut().flatten().for_each(keep_modes);
+        }
+        step.targets.hold_back(outcomes)
     })
+}
+
+/// Ends the suspension of each target, unless one of its connections is undecided or one of its checks
+/// fails.
+pub fn resume(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, CommandError> {
+    let traffic = session.expected_traffic_in(step.objects, step.targets.only())?;
+    let namespaces = step.targets.with_policies(session, || Ok(&traffic.index))?;
+    let targets = step.targets.in_each(&namespaces);
+    Ok(step.targets.hold_back(workflow::resume(session, &targets, &step.request, &traffic)?))
 }
 
 /// Lets the scrapers and ingress controllers of one namespace reach pods that do not exist yet.
 pub fn allow_future_targets(session: &Session, step: &Promotion<'_>) -> Result<Plan, CommandError> {
-    let outcomes = plan_each(session, step, |namespaces, traffic| {
+    let outcomes = plan_each(session, step, |targets, traffic| {
         let allow = |name| workflow::allow_future_targets(session, name, traffic).into();
-        namespaces.iter().map(|&name| (name.to_owned(), Ok(allow(name)))).collect()
+        let names = targets.iter().map(|target| target.namespace);
+        names.map(|name| (name.to_owned(), Ok(allow(name)))).collect()
     });
     Ok(only(outcomes?)?.plan)
 }
 
-/// Reads the recorded and the declared connections once, and lets `plan` decide about the namespaces
-/// whose policies the agent would accept.
+/// The seconds of the trial, if the user has `wanted` this length or none. Only the agent can end one.
+pub fn trial(session: &Session, wanted: Option<i64>) -> Option<i64> {
+    Some(wanted.unwrap_or(DEFAULT_TRIAL)).filter(|seconds| *seconds > 0 && session.is_cluster())
+}
+
+/// Leaves only the result of the preflight.
+fn keep_modes(outcome: &mut NamespacePlan) {
+    if !outcome.plan.operations.is_empty() {
+        outcome.plan.discard_changes();
+        outcome.summary.clear();
+        let result =
+            Level::Info.message("the preflight passes; with manifests, no mode is changed");
+        let hint =
+            "to protect, repeat the command without them; --cluster-state takes saved objects";
+        outcome.plan.effects.push(result.with_hint(hint));
+    }
+}
+
+/// Reads the recorded and the declared connections once, and lets `plan` decide about the targets whose
+/// policies the agent would accept.
 fn plan_each(
     session: &Session,
     step: &Promotion<'_>,
-    plan: impl FnOnce(&[&str], &RecordedTraffic) -> Outcomes,
+    plan: impl FnOnce(&[Target<'_>], &RecordedTraffic) -> Outcomes,
 ) -> Result<Outcomes, CommandError> {
-    session.include_whole_namespace();
-    let traffic = session.expected_traffic_in(step.objects, step.namespaces.only())?;
-    let namespaces = step.namespaces.to_promote(session, &traffic.index)?;
+    if step.targets.are_whole() {
+        session.include_whole_namespace();
+    }
+    let traffic = session.expected_traffic_in(step.objects, step.targets.only())?;
+    let namespaces = step.targets.to_promote(session, &traffic.index)?;
+    let mut targets = step.targets.in_each(&namespaces);
+    let selected = targets.iter().flat_map(|target| target.stored(session));
+    step.request.check_ids(&Vec::from_iter(selected))?;
 
     let cluster = session.workspace().connection();
     let mut outcomes = Outcomes::new();
-    let mut accepted = Vec::new();
-    for namespace in &namespaces {
-        match other_backend::refuse_promotion(cluster, session.objects(), namespace) {
-            Ok(()) => accepted.push(namespace.as_str()),
-            Err(error) => outcomes.extend([(namespace.clone(), Err(error))]),
-        }
-    }
+    targets.retain(|target| {
+        let refusal = other_backend::refuse_promotion(cluster, session.objects(), target.namespace);
+        let Err(error) = refusal else { return true };
+        outcomes.insert(target.namespace.to_owned(), Err(error));
+        false
+    });
 
-    if !accepted.is_empty() {
-        outcomes.extend(plan(&accepted, &traffic));
+    if !targets.is_empty() {
+        outcomes.extend(plan(&targets, &traffic));
     }
     Ok(outcomes)
 }

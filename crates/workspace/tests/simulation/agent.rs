@@ -126,7 +126,7 @@ impl Agent {
         for (key, object) in &store.objects {
             let has_work = |policy| {
                 reconcile::has_violations(policy)
-                    || !reconcile::reconcile_revert(policy, &time(store.now)).is_empty()
+                    || reconcile::is_trial_due(policy, &time(store.now))
             };
             if object.as_policy().is_some_and(has_work) || boundary::is_member(object) {
                 store.queue.insert(key.name.clone());

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 use std::mem;
 use std::sync::Arc;
 
-use netenf_analysis::preflight::CheckName;
+use netenf_analysis::preflight::{CheckName, Requirements};
 use netenf_api::{Direction, Mode};
 use netenf_learn::{Observation, Timestamp};
 use netenf_loader::StateArgs;
 use netenf_objects::Index;
-use netenf_proposals::lifecycle::{self, Resource};
+use netenf_proposals::lifecycle::{self, DemotionTarget, Resource};
 use netenf_proposals::protection::Scope;
 use netenf_proposals::text::Place;
 use netenf_workflow::{self as workflow, NamespacePlan, Plan, PromoteRequest};
-use netenf_workspace::step::{self, Promotion};
+use netenf_workspace::step::{self, Promotion, Targets};
 use tempfile::TempDir;
 
 use crate::agent::Agent;
@@ -21,18 +21,21 @@ use crate::network::flow;
 use crate::person::{Person, stands_for};
 use crate::store::Store;
 use crate::world::{
-    CALLS, Call, DEPLOYMENTS, Host, LATER, NAMESPACE, NEW_ACCOUNT, POOL, Plugin, SECOND_REPLICA,
-    START, Setup, WEB_TO_DB, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_STRANGER, World,
+    BACKUP_TO_DB, CALLS, Call, DEPLOYMENTS, Host, LATER, NAMESPACE, NEW_ACCOUNT, POOL, Plugin,
+    SECOND_REPLICA, START, Setup, WEB_TO_DB, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_STRANGER,
+    World,
 };
 
 mod closed;
 mod command;
 mod folder;
+mod force;
 mod release;
 mod scope;
 
 pub(crate) use closed::Opening;
-use command::Command;
+use command::{Command, WHOLE, plan_of};
+pub(crate) use force::Part;
 pub(crate) use release::{Extent, Release};
 
 /// The most commands that a person runs until the namespace is protected.
@@ -72,6 +75,8 @@ pub(crate) enum Event {
     Choose(Scope, Option<Direction>),
     /// The person protects one workload inside the boundary by its own policy.
     Narrow(&'static str),
+    /// The person protects some workloads, before the namespace as a whole.
+    ProtectPart(Part),
 }
 
 pub(crate) struct Life {
@@ -97,6 +102,8 @@ pub(crate) struct Life {
     chosen: Option<[Scope; 2]>,
     /// Whether the namespace has ever been protected.
     has_protected: bool,
+    /// Whether only some of its workloads have been protected so far.
+    is_partial: bool,
 }
 
 impl Life {
@@ -149,6 +156,7 @@ impl Life {
             directory: WEB_TO_DIRECTORY,
             chosen: None,
             has_protected: false,
+            is_partial: false,
         }
     }
 
@@ -177,19 +185,18 @@ impl Life {
             Event::Protect => self.follow_until(Self::is_protected),
             Event::Choose(scope, direction) => self.choose(scope, direction),
             Event::Narrow(name) => self.narrow(name),
+            Event::ProtectPart(part) => self.protect_part(part),
             Event::Open(name, opening) => self.open(name, opening),
             Event::Deploy(release, extent) => self.deploy(release, extent),
             Event::Install => self.start_pod("db2"),
             Event::Remove(name) => self.remove(name),
             Event::Demote | Event::Suspend if !self.is_protected() => {}
             Event::Demote => self.go_back(|command| {
-                step::demote(&command.session, &command.objects(), Some(NAMESPACE), None).unwrap()
+                plan_of(step::demote(&command.session, &[WHOLE], DemotionTarget::Monitor))
             }),
             Event::Suspend => {
-                self.go_back(|command| {
-                    step::suspend(&command.session, &command.objects(), None).unwrap()
-                });
-                self.resume();
+                self.go_back(|command| plan_of(step::suspend(&command.session, &[WHOLE], None)));
+                self.resume(&NAMESPACE.into());
             }
         }
     }
@@ -341,13 +348,6 @@ impl Life {
         }
     }
 
-    fn resume(&mut self) {
-        let command = self.command();
-        let read_traffic = || command.session.expected_traffic(&StateArgs::default());
-        let plan = step::resume(&command.session, &command.objects(), read_traffic).unwrap();
-        self.write(command, plan);
-    }
-
     fn follow_until(&mut self, is_done: impl Fn(&Self) -> bool) {
         for _ in 0..MAX_COMMANDS {
             self.wait(10);
@@ -360,33 +360,35 @@ impl Life {
     }
 
     fn follow(&mut self) {
+        // A namespace without policies would get a boundary, which `Choose` stands for.
+        if self.chosen.is_none() && self.policies().next().is_none() {
+            self.monitor_part(Part::All);
+        }
+
+        // Another namespace that is not ready must change nothing for this one.
+        let is_among_others = self.store.now % 3 == 0;
+        let targets =
+            Targets::named([NAMESPACE].into_iter().chain(is_among_others.then_some("typo")));
         let command = self.command();
-        let was_protected = self.is_protected();
-        if was_protected && !self.setup.is_folder {
-            let confirmation = step::confirm(&command.session, NAMESPACE, Some(0)).unwrap();
+        if self.is_protected() && !self.setup.is_folder {
+            let requirements = Requirements::default();
+            let outcomes = step::confirm(&command.session, &targets, &requirements, Some(0));
+            let confirmation = outcomes.unwrap().remove(NAMESPACE).unwrap().unwrap();
             return self.follow_advice(command, confirmation.outcome);
         }
 
         let objects = StateArgs::default();
-        let promotion = Promotion::new(NAMESPACE, &objects, PromoteRequest::default());
-        match step::protect(&command.session, &promotion) {
-            Ok(outcome) => self.follow_advice(command, outcome),
+        let promotion = Promotion::new(targets, &objects, PromoteRequest::default());
+        match step::protect(&command.session, &promotion).unwrap().remove(NAMESPACE).unwrap() {
+            Ok(outcome) => {
+                self.is_partial &= outcome.is_refused();
+                self.put_into_force(command, outcome);
+            }
             Err(error) => {
                 let text = error.describe(&Place::default());
                 assert!(text.contains("promote namespace/shop first"), "advice ends: {text}");
-                let outcome = step::monitor(&command.session, &promotion).unwrap();
-                self.write(command, outcome.plan);
-            }
-        }
-
-        if self.is_protected() && !was_protected {
-            for call in self.seen.iter().filter(|call| self.is_denied(**call)) {
-                let was_asked = self.person.asked.iter().any(|row| stands_for(row, *call));
-                assert!(was_asked, "asked before cut: {call:?}");
-                assert!(
-                    !(call.is_needed && self.person.has_answered(*call)),
-                    "allowed, and cut: {call:?}"
-                );
+                let mut outcomes = step::monitor(&command.session, &promotion).unwrap();
+                self.write(command, outcomes.remove(NAMESPACE).unwrap().unwrap().plan);
             }
         }
     }
@@ -397,6 +399,7 @@ impl Life {
             return self.write(command, plan);
         }
 
+        assert!(plan.operations.is_empty(), "one way into force: a refusal has changes");
         drop(command);
         for connection in &undecided {
             self.answer(connection, &StateArgs::default());
@@ -406,7 +409,12 @@ impl Life {
         }
 
         let mut restarted = BTreeSet::<&&str>::new();
+        let mut runs_job = false;
         for (key, check) in plan.failed_checks() {
+            if check.name == CheckName::Unseen && check.details.concat().contains("/backup") {
+                runs_job = true;
+                continue;
+            }
             let has_advice =
                 [CheckName::Window, CheckName::Quiet, CheckName::Restart].contains(&check.name);
             assert!(has_advice, "advice ends: {key} needs an override: {check:?}");
@@ -422,6 +430,10 @@ impl Life {
         for name in restarted {
             self.apply(Event::Rollout(name));
         }
+        if runs_job {
+            self.call(BACKUP_TO_DB);
+            self.wait(1);
+        }
         self.wait(missing_time.max(3_600));
     }
 
@@ -432,7 +444,7 @@ impl Life {
     fn is_protected(&self) -> bool {
         let scopes = self.scopes();
         let planned = self.policies().filter(|policy| scopes.includes(policy));
-        planned.filter_map(Resource::mode).min() == Some(Mode::Protect)
+        !self.is_partial && planned.filter_map(Resource::mode).min() == Some(Mode::Protect)
     }
 
     /// Whether the network denies the call, once it has loaded all policies.

@@ -11,10 +11,10 @@ use rstest::rstest;
 
 use crate::life::Event::{
     Call, Choose, Demote, Deploy, Evaluate, Follow, Install, MoveServer, Narrow, Open, Protect,
-    Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
+    ProtectPart, Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
 };
 use crate::life::Extent::{Partial, Whole};
-use crate::life::{Event, Extent, Life, Opening, Release};
+use crate::life::{Event, Extent, Life, Opening, Part, Release};
 use crate::world::{
     BACKUP_TO_OUTSIDE, MIGRATION, WEB_TO_DIRECTORY, WEB_TO_OUTSIDE, WEB_TO_RECORDS, WEB_TO_STRANGER,
 };
@@ -78,6 +78,8 @@ fn event() -> impl Strategy<Value = Event> {
         16 => prop::sample::select(&[10, 30, 200, 700][..]).prop_map(Wait),
         8 => Just(Evaluate),
         8 => Just(Protect),
+        4 => prop::sample::select(&DEPLOYMENTS[..]).prop_map(|name| ProtectPart(Part::Workload(name))),
+        2 => Just(ProtectPart(Part::All)),
         4 => Just(RestartAgent),
         3 => prop::sample::select(&DEPLOYMENTS[..]).prop_map(Rollout),
         3 => Just(MoveServer),
@@ -165,6 +167,9 @@ fn the_guarantees_hold_while_tightening_if(
 
 #[rstest]
 #[case::nothing_happens(CILIUM, &[])]
+#[case::one_workload_is_protected_first(Setup { has_idle_pool: true, ..CILIUM }, &[Call(WEB_TO_OUTSIDE), ProtectPart(Part::Workload("web"))])]
+#[case::all_proposals_are_protected_first(FOLDER, &[Call(WEB_TO_OUTSIDE), ProtectPart(Part::All)])]
+#[case::a_stranger_calls_before_a_suspension(CALICO, &[Protect, Call(CALLS[8]), Wait(10), Suspend])]
 #[case::a_job_ran_before_the_promotion(CILIUM, &[Call(BACKUP_TO_OUTSIDE), Wait(10)])]
 #[case::a_job_has_gone(CILIUM, &[Follow, Call(MIGRATION), Wait(700), Wait(10)])]
 #[case::a_pool_is_idle(Setup { has_idle_pool: true, ..CILIUM }, &[])]

@@ -40,6 +40,7 @@ pub(crate) const WEB_TO_STRANGER: Call =
     Call::unwanted(Host::Pod("web"), Host::at([192, 168, 66, 6]), 636);
 pub(crate) const BACKUP_TO_OUTSIDE: Call =
     Call::needed(Host::Pod("backup"), Host::at([203, 0, 113, 9]), 443);
+pub(crate) const BACKUP_TO_DB: Call = Call::needed(Host::Pod("backup"), Host::Pod("db"), 5432);
 pub(crate) const MIGRATION: Call = Call::needed(Host::Pod("migrate"), Host::Pod("db"), 5432);
 pub(crate) const POOL: Call = Call::needed(Host::Pod("worker"), Host::Pod("records"), 6379);
 
@@ -60,7 +61,7 @@ pub(crate) static CALLS: [Call; 10] = [
     WEB_TO_STRANGER,
     BACKUP_TO_OUTSIDE,
     MIGRATION,
-    Call::needed(Host::Pod("backup"), Host::Pod("db"), 5432),
+    BACKUP_TO_DB,
     Call::unwanted(Host::Pod("stranger"), Host::Pod("db"), 5432),
     Call::unwanted(Host::Pod("worker"), Host::Pod("db"), 5432),
 ];

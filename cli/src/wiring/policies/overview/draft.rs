@@ -101,7 +101,7 @@ impl Inventory {
                     )
                     .with_hint(advice![
                         "see what proposals would deny with ",
-                        Subcommand::Diff.with(["--against-traffic"])
+                        Subcommand::Promote.with(["namespace/NAME", "--protect", "--dry-run"])
                     ]));
                 }
                 _ => {}

@@ -76,7 +76,7 @@ fn assert_needs_nothing(source: &Path, manifests: &str) {
     environment.write("next.yaml", release.to_string());
     environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --dir policies");
     let flags = "--cluster-state state.yaml --cluster-state next.yaml --dir policies";
-    environment.run_ok(&format!("promote namespace/{namespace} {flags}"));
+    environment.run_ok(&format!("promote namespace/{namespace} --scope workload {flags}"));
 
     let protect = format!("promote namespace/{namespace} --protect {flags}");
     let rows = undecided(&environment, &protect);

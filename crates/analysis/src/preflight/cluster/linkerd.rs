@@ -5,9 +5,9 @@ use std::sync::Arc;
 use netenf_learn::mesh::{Tunnel, linkerd_control_plane};
 use netenf_policy::{Direction, Endpoint, PodEndpoint, Policy, Protocol, Selector};
 
-use super::{ClusterChecks, warning};
+use super::{ClusterChecks, finding};
 use crate::evaluator::connection::{Call, Route, Via};
-use crate::preflight::{Check, CheckName, CheckResult};
+use crate::preflight::{Check, CheckName};
 
 impl ClusterChecks<'_> {
     /// Ports without which the pods of a policy do not start, or do not reach each other.
@@ -17,9 +17,9 @@ impl ClusterChecks<'_> {
         let control_plane = subjects.find_map(|own| own.linkerd.as_ref())?;
         let mut details = self.missing_tunnels(policy, Tunnel::Linkerd);
         details.extend(self.denied_control_plane(policy, control_plane));
-        let check = warning(CheckName::Linkerd, "ports that Linkerd needs and lacks", details)?;
+        let check = finding(CheckName::Linkerd, "ports that Linkerd needs and lacks", details)?;
         let hint = "add the ports to the policy, or accept with --accept linkerd".to_owned();
-        Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
+        Some(Check { hint: Some(hint.into()), ..check })
     }
 
     fn denied_control_plane(&self, policy: &Policy, namespace: &Arc<str>) -> Vec<String> {

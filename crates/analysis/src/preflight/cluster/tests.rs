@@ -24,8 +24,8 @@ fn cluster(more: &str) -> Index {
     Index::of(objects)
 }
 
-/// The warnings as `name: details` for an object with these rules.
-fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<String> {
+/// The findings as `name: details` for an object with these rules.
+fn findings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<String> {
     let rules: serde_json::Value = serde_saphyr::from_str(rules).unwrap();
     let object: WorkloadNetworkPolicyProposal = serde_json::from_value(json!({
         "metadata": {"name": "p", "namespace": "shop"},
@@ -50,8 +50,8 @@ fn warnings(more: &str, subject: &str, direction: &str, rules: &str) -> Vec<Stri
     );
     let checks = ClusterChecks::new(&index, &outlook).run(&object);
     for check in &checks {
-        let is_failure = check.name == CheckName::Ambient;
-        let expected = if is_failure { CheckResult::Fail } else { CheckResult::Warn };
+        let is_note = check.name == CheckName::Addresses;
+        let expected = if is_note { CheckResult::Note } else { CheckResult::Fail };
         assert_eq!(check.result, expected, "{}", check.name);
     }
     checks.iter().map(|check| format!("{}: {}", check.name, check.details.join("; "))).collect()
@@ -85,13 +85,13 @@ const TO_ALL: &str = "[{to: [{podSelector: {}}]}]";
 #[case::cluster_wide(CLUSTER_WIDE, "web", TO_DB, &["policies: ClusterNetworkPolicy base"])]
 #[case::ambient(AMBIENT, "web", TO_DB, &["ambient: egress: allow TCP 15008 for the same peers"])]
 #[case::ambient_with_all_ports(AMBIENT, "web", TO_ALL, &[])]
-fn warns_about_egress(
+fn finds_risks_of_egress(
     #[case] more: &str,
     #[case] subject: &str,
     #[case] rules: &str,
     #[case] expected: &[&str],
 ) {
-    assert_eq!(warnings(more, subject, "Egress", rules), expected);
+    assert_eq!(findings(more, subject, "Egress", rules), expected);
 }
 
 const FROM_OFFICE: &str = "[{from: [{ipBlock: {cidr: 203.0.113.0/24}}], ports: [{port: 80}]}]";
@@ -112,15 +112,15 @@ const FROM_DB_WITH_TUNNEL: &str =
     &[]
 )]
 #[case::ambient_from_outside(AMBIENT, FROM_OFFICE, &[])]
-fn warns_about_ingress(#[case] more: &str, #[case] rules: &str, #[case] expected: &[&str]) {
-    assert_eq!(warnings(more, "web", "Ingress", rules), expected);
+fn finds_risks_of_ingress(#[case] more: &str, #[case] rules: &str, #[case] expected: &[&str]) {
+    assert_eq!(findings(more, "web", "Ingress", rules), expected);
 }
 
 #[test]
 fn counts_the_details_that_it_does_not_list() {
     let policies: Vec<String> =
         (10..22).map(|number| CLUSTER_WIDE.replace("base", &format!("p{number}"))).collect();
-    let warnings = warnings(&policies.join("\n---\n"), "web", "Egress", TO_DB);
+    let warnings = findings(&policies.join("\n---\n"), "web", "Egress", TO_DB);
     assert!(warnings[0].ends_with("ClusterNetworkPolicy p19; and 2 more"), "{warnings:?}");
 }
 
@@ -134,7 +134,7 @@ fn counts_the_details_that_it_does_not_list() {
     "shop/sa/way",
     Some("mesh/way")
 )]
-fn warns_about_a_waypoint_without_a_rule(
+fn finds_risks_of_a_waypoint_without_a_rule(
     #[case] labels: &str,
     #[case] caller: &str,
     #[case] expected: Option<&str>,

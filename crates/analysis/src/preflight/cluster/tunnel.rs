@@ -10,11 +10,11 @@ use netenf_policy::{
     Direction, Endpoint, Entity, Peer, PodSet, Policy, Protocol, Rule, Transport, TransportSet,
 };
 
-use super::{ClusterChecks, direction_name, warning};
+use super::{ClusterChecks, direction_name, finding};
 use crate::evaluator::hop::Proxy;
 use crate::evaluator::reachability::EquivalenceClass;
 use crate::evaluator::route::port_group::uses_tunnel;
-use crate::preflight::{Check, CheckName, CheckResult};
+use crate::preflight::{Check, CheckName};
 
 /// The pods of peers, which many policies share. `None` stands for every peer.
 pub(super) type PeerCache = RefCell<HashMap<(Direction, Option<PodSet>), Rc<Pods>>>;
@@ -33,9 +33,9 @@ impl ClusterChecks<'_> {
         }
         let details = self.missing_tunnels(policy, Tunnel::Ambient);
         let check =
-            warning(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
+            finding(CheckName::Ambient, "directions without the port of Istio's tunnel", details)?;
         let hint = "add the port to the policy, or accept with --accept ambient";
-        Some(Check { result: CheckResult::Fail, hint: Some(hint.into()), ..check })
+        Some(Check { hint: Some(hint.into()), ..check })
     }
 
     /// Names the directions with a rule whose connections take a tunnel that their peers may not use.

@@ -87,7 +87,7 @@ fn unknown_workloads_are_not_compared() {
 
 #[rstest]
 #[case::both_fit(&[OWN], "app: cache", None, &[])]
-#[case::of_another_workload(&[OWN], "app: web", Some(CheckResult::Warn), &["the policy also applies to shop/statefulset/worker"])]
+#[case::of_another_workload(&[OWN], "app: web", Some(CheckResult::Note), &["the policy also applies to shop/statefulset/worker"])]
 #[case::both_problems(&[OWN, "app: site"], "app: web", Some(CheckResult::Fail), &[
     "the policy does not apply to web-1 of shop/statefulset/web",
     "the policy also applies to shop/statefulset/worker",

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use netenf_derive::{Derivation, EdgeEnd, Origin, Port, WorkloadId, audit};
+use netenf_derive::{Derivation, EdgeEnd, Origin, Port, WorkloadId, verdicts};
 use netenf_policy::connectivity::allowed_transports;
 use netenf_policy::{
     self as model, Direction, Endpoint, Policies, Policy, PortRange, Transport, TransportSet,
@@ -37,7 +37,7 @@ struct Pods {
 impl Judge {
     /// `sets` are the policies whose ports count.
     pub(super) fn new(derivation: &Derivation<'_>, sets: [&[Policy]; 2]) -> Self {
-        let first = |peer: &EdgeEnd| audit::endpoints(derivation, peer).unwrap().remove(0);
+        let first = |peer: &EdgeEnd| verdicts::endpoints(derivation, peer).unwrap().remove(0);
         let workloads =
             derivation.workloads.values().filter(|it| it.origin != Origin::Service).map(
                 |workload| {
@@ -60,7 +60,7 @@ impl Judge {
                     });
                     Pods {
                         id: workload.id.clone(),
-                        endpoint: audit::pod(derivation, workload),
+                        endpoint: verdicts::pod(derivation, workload),
                         address: first(&EdgeEnd::Workload(workload.id.clone())),
                         ports: workload.ports.iter().map(|(_, port)| *port).chain(named).collect(),
                     }

@@ -104,22 +104,37 @@ fn only_the_policies_of_local_pods_decide(
 }
 
 #[rstest]
-#[case::no_policy(None, &[], 0)]
-#[case::namespaced(Some(isolation("db")), &[DB], 2)]
-#[case::other_node(Some(isolation("far")), &[], 2)]
-#[case::cluster_wide(Some(allow_name("a.test")), &[WEB, DB], 2)]
+#[case::no_policy(None, &[], &[], 0)]
+#[case::namespaced(Some(isolation("db")), &[DB], &[DB], 2)]
+#[case::one_direction(Some(Policy { egress: None, ..isolation("db") }), &[], &[DB], 2)]
+#[case::other_node(Some(isolation("far")), &[], &[], 2)]
+#[case::cluster_wide(Some(allow_name("a.test")), &[WEB, DB], &[], 2)]
+#[case::cluster_wide_without_ingress_rules(
+    Some(Policy { ingress: Some(Vec::new()), ..allow_name("a.test") }), &[WEB, DB], &[], 2
+)]
+#[case::cluster_wide_for_some_pods(
+    Some(Policy { subject: isolation("db").subject, ..allow_name("a.test") }), &[DB], &[], 2
+)]
 fn selected_pods_and_unknown_addresses_are_diverted(
     #[case] policy: Option<Policy>,
-    #[case] selected: &[&str],
+    #[case] egress: &[&str],
+    #[case] ingress: &[&str],
     #[case] ranges: usize,
 ) {
     let mut engine = engine();
     if let Some(policy) = policy {
         engine.apply_policy(policy);
     }
+    let parse = |texts: &[&str]| -> BTreeSet<IpAddr> {
+        texts.iter().map(|text| text.parse().unwrap()).collect()
+    };
+
     let diverted = view(&mut engine).diverted;
-    assert_eq!(diverted.selected.iter().map(ToString::to_string).collect::<Vec<_>>(), selected);
-    assert_eq!((diverted.unselected.len(), diverted.ranges.len()), (2 - selected.len(), ranges));
+
+    assert_eq!(diverted.pods, parse(&[WEB, DB]));
+    assert_eq!(diverted.egress, parse(egress));
+    assert_eq!(diverted.ingress, parse(ingress));
+    assert_eq!(diverted.ranges.len(), ranges);
 }
 
 #[rstest]

@@ -14,25 +14,29 @@ fn proposal_of(demoted: Result<Demoted, Refusal>) -> WorkloadNetworkPolicyPropos
 }
 
 #[test]
-fn demotes_by_one_step() {
-    let Demoted::Policy(monitor) = demote(&protecting_policy(), None).unwrap() else { panic!() };
+fn demotes_to_monitor_mode_and_then_to_a_proposal() {
+    let Demoted::Policy(monitor) =
+        demote(&protecting_policy(), DemotionTarget::Monitor, None).unwrap()
+    else {
+        panic!()
+    };
     assert_eq!(monitor, policy());
-    let back = proposal_of(demote(&monitor, None));
+    let back = proposal_of(demote(&monitor, DemotionTarget::Proposal, None));
     assert_eq!(back.spec, policy().spec.to_proposal_spec());
 }
 
 #[test]
 fn may_skip_a_step_and_refuses_the_current_mode() {
-    let back = proposal_of(demote_to(&protecting_policy(), DemotionTarget::Proposal, None));
+    let back = proposal_of(demote(&protecting_policy(), DemotionTarget::Proposal, None));
     assert_eq!(back.spec, policy().spec.to_proposal_spec());
-    let refusal = demote_to(&policy(), DemotionTarget::Monitor, None).unwrap_err();
+    let refusal = demote(&policy(), DemotionTarget::Monitor, None).unwrap_err();
     assert_eq!(*refusal.reason, RefusalReason::AlreadyInMode { mode: Mode::Monitor });
 }
 
 #[test]
 fn demoting_undoes_a_promotion() {
     let policy = promote(&proposal(), Mode::Monitor, None, DenyAll::Refuse).unwrap();
-    let back = proposal_of(demote(&policy, None));
+    let back = proposal_of(demote(&policy, DemotionTarget::Proposal, None));
     let (mut old, new) = (proposal().status.unwrap(), back.status.unwrap());
     assert_eq!(back.spec, proposal().spec);
     old.suggestions.clear();
@@ -43,7 +47,7 @@ fn demoting_undoes_a_promotion() {
 
 #[test]
 fn turns_violations_into_uncovered_items() {
-    let status = proposal_of(demote(&policy(), None)).status.unwrap();
+    let status = proposal_of(demote(&policy(), DemotionTarget::Proposal, None)).status.unwrap();
     let seen: Vec<(&str, UncoveredReason)> =
         status.uncovered.iter().map(|entry| (entry.id.as_str(), entry.reason)).collect();
     // The violation k7m2side is the uncovered item u3f9k.
@@ -58,7 +62,7 @@ fn turns_violations_into_uncovered_items() {
 
 #[test]
 fn turns_acknowledged_violations_into_refused_rules() {
-    let status = proposal_of(demote(&policy(), None)).status.unwrap();
+    let status = proposal_of(demote(&policy(), DemotionTarget::Proposal, None)).status.unwrap();
     let cache =
         status.rules.iter().find(|rule| rule.peer.name.as_deref() == Some("cache")).unwrap();
     assert!(cache.refused);
@@ -68,13 +72,16 @@ fn turns_acknowledged_violations_into_refused_rules() {
 
 #[test]
 fn does_not_overwrite_another_proposal() {
-    let refusal = demote(&policy(), Some(&proposal())).unwrap_err();
+    let refusal = demote(&policy(), DemotionTarget::Proposal, Some(&proposal())).unwrap_err();
     assert_eq!(*refusal.reason, RefusalReason::ProposalExists);
     let mut same = proposal();
     same.spec = policy().spec.to_proposal_spec();
-    assert!(demote(&policy(), Some(&same)).is_ok(), "the rest of a demotion that was interrupted");
     assert!(
-        demote(&protecting_policy(), Some(&proposal())).is_ok(),
+        demote(&policy(), DemotionTarget::Proposal, Some(&same)).is_ok(),
+        "the rest of a demotion that was interrupted"
+    );
+    assert!(
+        demote(&protecting_policy(), DemotionTarget::Monitor, Some(&proposal())).is_ok(),
         "to monitor no proposal is needed"
     );
 }

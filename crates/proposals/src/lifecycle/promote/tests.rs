@@ -141,7 +141,11 @@ fn refuses_egress_for_istio() {
 #[test]
 fn keeps_refused_rules_refused() {
     let policy = promoted(Mode::Monitor);
-    let Demoted::Proposal(back) = demote(&policy, None).unwrap() else { panic!() };
+    let Demoted::Proposal(back) =
+        demote(&policy, crate::lifecycle::DemotionTarget::Proposal, None).unwrap()
+    else {
+        panic!()
+    };
     for object in [Resource::from(policy), back.into()] {
         let refused: Vec<_> =
             object.evidence().iter().filter(|rule| rule.refused).map(|rule| rule.port).collect();

@@ -53,8 +53,12 @@ impl Protection<'_> {
     }
 
     /// The goals after a command that names a `scope`, a `direction`, both or neither. What it does not
-    /// name stays as it was chosen.
+    /// name stays as it was chosen. A namespace without policies gets a boundary, by default for ingress.
     pub fn choose(&self, scope: Option<Scope>, direction: Option<Direction>) -> Scopes {
+        if scope.is_none() && self.all_policies().next().is_none() {
+            return self.choose(Some(Scope::Namespace), direction.or(Some(Direction::Ingress)));
+        }
+
         let chosen = DIRECTIONS.into_iter().find_map(|direction| self.chosen(direction));
         self.goals_with(|own| match direction {
             Some(named) if named == own => {

@@ -252,7 +252,7 @@ fn remembers_an_inferred_selector_after_promotion_and_demotion() {
     let proposal = render::proposal(&wider, None);
     let policy =
         lifecycle::promote(&proposal, Mode::Monitor, None, lifecycle::DenyAll::Refuse).unwrap();
-    let back = match lifecycle::demote_to(&policy, DemotionTarget::Proposal, None).unwrap() {
+    let back = match lifecycle::demote(&policy, DemotionTarget::Proposal, None).unwrap() {
         Demoted::Proposal(back) => back,
         Demoted::Policy(policy) => panic!("{policy:?}"),
     };

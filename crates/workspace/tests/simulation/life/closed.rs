@@ -9,10 +9,11 @@ use netenf_proposals::lifecycle::{DemotionTarget, Resource, Stored};
 use netenf_proposals::protection::Scope;
 use netenf_proposals::render::learned_direction;
 use netenf_workflow::{Plan, StoreView as _};
-use netenf_workspace::step;
+use netenf_workspace::step::{self, Targets};
 
 use super::Life;
-use crate::world::{DEPLOYMENTS, LATER, Plugin, labels};
+use super::command::plan_of;
+use crate::world::{DEPLOYMENTS, LATER, NAMESPACE, Plugin, labels};
 
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Opening {
@@ -34,19 +35,21 @@ impl Life {
         if selected.is_empty() {
             return;
         }
+        let targets = Targets::objects(selected.iter().map(|stored| stored.object.key()));
+        let target = targets.in_namespace(NAMESPACE);
         match opening {
             // In a folder, the files are the policies.
             Opening::Git if self.setup.is_folder => {}
             Opening::Demote => {
-                let target = Some(DemotionTarget::Monitor);
-                let plan = step::demote(&command.session, &selected, None, target).unwrap();
+                let plan =
+                    plan_of(step::demote(&command.session, &[target], DemotionTarget::Monitor));
                 self.write(command, plan);
             }
             Opening::Suspend => {
-                let plan = step::suspend(&command.session, &selected, None).unwrap();
+                let plan = plan_of(step::suspend(&command.session, &[target], None));
                 assert!(!plan.has_errors(), "the way back works: {:?}", plan.follow_ups);
                 self.write(command, plan);
-                self.resume();
+                self.resume(&targets);
             }
             Opening::Git => {
                 for mut policy in

@@ -4,12 +4,21 @@ use std::sync::Arc;
 
 use netenf_loader::StateArgs;
 use netenf_store::Stored;
-use netenf_workflow::{Connection, Plan, StoreView as _};
+use netenf_workflow::{Connection, Plan, StoreView as _, Target};
+use netenf_workspace::step::{self, Outcomes};
 use netenf_workspace::{Location, Reporter, Session, Workspace};
 
 use super::Life;
 use crate::cluster::Snapshot;
 use crate::world::{NAMESPACE, time};
+
+/// The namespace as a whole.
+pub(super) const WHOLE: Target<'static> = Target::whole(NAMESPACE);
+
+/// The plan of a step that nothing can refuse.
+pub(super) fn plan_of(outcomes: Outcomes) -> Plan {
+    step::only(outcomes).unwrap().plan
+}
 
 /// One run of the plugin.
 pub(super) struct Command {

@@ -58,6 +58,7 @@ impl Life {
             fresh: false,
             limits: Limits::default(),
             returns_proposals: false,
+            inputs: Vec::new(),
         };
         let index = Arc::clone(&self.index);
         let learner = self.agent.learn(&index);

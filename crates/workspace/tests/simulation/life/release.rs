@@ -141,7 +141,7 @@ impl Life {
         let mut request = PromoteRequest::default();
         request.requirements.accept = accept;
         let promotion = Promotion::new(NAMESPACE, manifests, request);
-        let outcome = step::protect(&command.session, &promotion).unwrap();
+        let outcome = step::only(step::protect(&command.session, &promotion).unwrap()).unwrap();
         assert!(outcome.is_release, "only a person changes a mode: the release protects");
         (command, outcome)
     }

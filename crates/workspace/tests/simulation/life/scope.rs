@@ -1,14 +1,15 @@
 //! The two scopes, and the changes between them.
 
+use netenf_analysis::preflight::CheckName;
 use netenf_api::{Direction, Mode};
 use netenf_loader::StateArgs;
 use netenf_proposals::boundary;
 use netenf_proposals::default_deny::is_for_all_pods;
-use netenf_proposals::lifecycle::{DenyAll, Resource};
+use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::protection::{Protection, Scope, Scopes};
 use netenf_proposals::render::learned_direction;
-use netenf_workflow::{self as workflow, PromoteRequest};
-use netenf_workspace::step::{self, Promotion};
+use netenf_workflow::PromoteRequest;
+use netenf_workspace::step::{self, Promotion, Targets};
 
 use super::Life;
 use super::closed::is_for;
@@ -25,17 +26,22 @@ impl Life {
 
         let is_istio = self.setup.plugin == Plugin::Istio;
         let (command, objects) = (self.command(), StateArgs::default());
-        let request = PromoteRequest { scope: Some(scope), direction, ..PromoteRequest::default() };
-        let outcome =
-            match step::monitor(&command.session, &Promotion::new(NAMESPACE, &objects, request)) {
-                Ok(outcome) => outcome,
-                Err(error) => {
-                    let text = error.text();
-                    let is_expected =
-                        text.contains("Istio") || text.contains("close them unchecked");
-                    return assert!(is_expected, "advice ends: {text}");
-                }
-            };
+        let mut request =
+            PromoteRequest { scope: Some(scope), direction, ..PromoteRequest::default() };
+        // A boundary needs no flag but that for egress, unless the namespace has policies.
+        if scope == Scope::Namespace && direction.is_some() && self.policies().next().is_none() {
+            request.scope = None;
+            request.direction.take_if(|direction| *direction == Direction::Ingress);
+        }
+        let promotion = Promotion::new(NAMESPACE, &objects, request);
+        let outcome = match step::only(step::monitor(&command.session, &promotion).unwrap()) {
+            Ok(outcome) => outcome,
+            Err(error) => {
+                let text = error.text();
+                let is_expected = text.contains("Istio") || text.contains("close them unchecked");
+                return assert!(is_expected, "advice ends: {text}");
+            }
+        };
 
         let before = self.verdicts_across();
         let working: Vec<_> = self.seen.iter().filter(|call| !self.is_denied(**call)).collect();
@@ -88,17 +94,17 @@ impl Life {
             let object = &stored.object;
             is_for(object, name) && object.direction() == Some(direction) && object.mode().is_none()
         });
-        let request = PromoteRequest {
-            mode: Mode::Protect,
-            deny_all: DenyAll::Accept,
-            ..PromoteRequest::default()
-        };
-        let read_traffic = || command.session.expected_traffic(&StateArgs::default());
-        let plan = workflow::promote(&command.session, &selected, &request, read_traffic);
-        let Some(plan) = plan.ok().filter(|plan| !plan.has_errors() && !selected.is_empty()) else {
+        if selected.is_empty() {
             return;
-        };
-        self.write(command, plan);
+        }
+        let targets = Targets::objects(selected.iter().map(|stored| stored.object.key()));
+        let mut request = PromoteRequest { revert_after: Some(0), ..PromoteRequest::default() };
+        request.requirements.accept = vec![CheckName::Monitor, CheckName::Unseen];
+        let objects = StateArgs::default();
+        let outcomes = step::protect(&command.session, &Promotion::new(targets, &objects, request));
+        let outcome = step::only(outcomes.unwrap());
+        let Some(outcome) = outcome.ok().filter(|outcome| !outcome.is_refused()) else { return };
+        self.write(command, outcome.plan);
         self.wait(OVERLAP);
 
         let unseen = Call::unwanted(Host::Pod("debug"), Host::Pod(name), 1);
@@ -147,10 +153,7 @@ impl Life {
 
     /// Whether an end in the namespace has no policy yet, and so learns the call.
     pub(super) fn is_learning(&self, call: Call) -> bool {
-        if self.chosen.is_none() {
-            return self.policies().count() == 0;
-        }
-        let is_inside = is_member(call.client) && is_member(call.server);
+        let is_inside = self.chosen.is_some() && is_member(call.client) && is_member(call.server);
         let is_asked = |side| {
             let Host::Pod(name) = subject(call, side) else { return false };
             let has_policy = self.policies().any(|policy| {
