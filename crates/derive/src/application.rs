@@ -5,17 +5,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use netenf_api::Direction;
 use netenf_objects::Plugin;
-use netenf_policy::{Labels, Operator, Requirement, Selector};
+use netenf_policy::{Labels, Operator, PolicyObject, Requirement, Selector};
 
 use crate::inventory::Inventory;
 use crate::options::Options;
 use crate::peer::WorkloadId;
 use crate::workload::{Origin, Workload};
-
-pub(crate) mod closed_pods;
-
-pub use closed_pods::ClosedPods;
 
 /// The labels that name a release.
 const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
@@ -50,10 +47,31 @@ pub struct Application {
     pub closed: Vec<ClosedPods>,
 }
 
+/// Pods that another policy has closed.
+#[derive(Debug, Clone)]
+pub struct ClosedPods {
+    /// That policy.
+    pub policy: PolicyObject,
+    /// The direction in which it closes them.
+    pub direction: Direction,
+    pub(crate) pods: Selector,
+}
+
 impl Application {
     /// Whether all pods of its namespace belong to it.
     pub fn is_namespace(&self) -> bool {
         self.selectors.iter().any(Selector::is_empty)
+    }
+
+    /// Whether the boundary leaves a workload out.
+    pub(crate) fn leaves_out(&self, workload: &Workload<'_>, direction: Direction) -> bool {
+        self.closed_in(direction).any(|pods| pods.matches(&workload.labels))
+    }
+
+    /// The selectors of the pods that other policies have closed.
+    pub(crate) fn closed_in(&self, direction: Direction) -> impl Iterator<Item = &Selector> {
+        let closed = self.closed.iter().filter(move |closed| closed.direction == direction);
+        closed.map(|closed| &closed.pods)
     }
 
     pub(crate) fn selects(&self, workload: &Workload<'_>) -> bool {

@@ -84,7 +84,7 @@ impl<'a> Derivation<'a> {
 
     /// Whether the policies of the chosen scope and directions may be wrong because of `finding`.
     pub fn is_gap(&self, finding: &Finding) -> bool {
-        finding.risk.matters(&self.options, &self.applications)
+        self.options.is_affected_by(finding.risk, self.applications.len())
     }
 
     /// Whether there is a finding of this kind.

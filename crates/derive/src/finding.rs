@@ -4,8 +4,6 @@ use std::fmt;
 
 use serde::Serialize;
 
-use crate::application::Application;
-use crate::options::{Options, Scope};
 use crate::peer::{Symbol, WorkloadId};
 
 /// Something that a person should check before the policies are enforced.
@@ -122,22 +120,6 @@ impl Finding {
     /// The text that it shares with its repeats.
     pub fn common_text(&self) -> &str {
         self.next_step.as_deref().unwrap_or(&self.message)
-    }
-}
-
-// === impl Risk ===
-
-impl Risk {
-    /// Whether the policies of the chosen scope and directions decide about these connections.
-    pub(crate) fn matters(self, options: &Options, applications: &[Application]) -> bool {
-        let is_narrow = options.scope == Scope::Workload;
-        match self {
-            Self::None => false,
-            Self::Inside | Self::Opening => is_narrow,
-            Self::Egress => options.closes_egress(),
-            Self::UnknownServer => is_narrow || options.closes_egress() || applications.len() > 1,
-            Self::Any => true,
-        }
     }
 }
 

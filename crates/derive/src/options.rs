@@ -6,6 +6,7 @@ use netenf_api::Direction;
 use netenf_objects::Plugin;
 
 use crate::edge::Edge;
+use crate::finding::Risk;
 use crate::peer::{Binding, Symbol};
 
 /// How policies are derived.
@@ -109,6 +110,19 @@ impl Options {
     /// Whether egress gets policies.
     pub fn closes_egress(&self) -> bool {
         self.default_deny.directions().contains(&Direction::Egress)
+    }
+
+    /// Whether the policies of this scope and these directions decide about the connections at
+    /// `risk`, if the manifests have that number of `applications`.
+    pub(crate) fn is_affected_by(&self, risk: Risk, applications: usize) -> bool {
+        let is_narrow = self.scope == Scope::Workload;
+        match risk {
+            Risk::None => false,
+            Risk::Inside | Risk::Opening => is_narrow,
+            Risk::Egress => self.closes_egress(),
+            Risk::UnknownServer => is_narrow || self.closes_egress() || applications > 1,
+            Risk::Any => true,
+        }
     }
 }
 

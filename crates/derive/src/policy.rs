@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ipnet::IpNet;
+use netenf_analysis::boundary::Admission;
 use netenf_api::{Direction, TargetRef, UncoveredReason};
 use netenf_learn::{self as learn, cluster_dns};
 use netenf_objects::Language;
@@ -150,6 +151,37 @@ impl<'a> Derivation<'a> {
         }
         policies.retain(|_, policy| is_narrow || self.admit(policy));
         policies.into_values().filter(is_needed).collect()
+    }
+
+    /// Turns the rules of a workload into those of its boundary. Returns whether it is behind one.
+    fn admit(&self, policy: &mut Policy<'_>) -> bool {
+        let Some(application) = self.application_of(policy.workload) else { return true };
+        let direction = learned_direction(policy.direction);
+
+        policy.allowed.retain_mut(|allowed| {
+            if *allowed.peer == EdgeEnd::Symbol(Symbol::Dns) {
+                allowed.reach = Reach::Boundary;
+                return true;
+            }
+            let Target::Pods(namespace, pods) = allowed.target.clone() else { return true };
+            let is_discovering = || {
+                let has_rule = |rule| allowed.edge.has_rule(rule);
+                !pods.is_empty() && (has_rule(Rule::Route) || has_rule(Rule::Scrape))
+            };
+            match Admission::of(&application.namespace, direction, Some(&namespace), is_discovering)
+            {
+                // In a shared namespace, the pods of other applications get exceptions.
+                Admission::Inside => return !application.is_namespace(),
+                Admission::Exception => {}
+                Admission::AllPorts => allowed.reach = Reach::AllPorts,
+                Admission::Namespace(name) => {
+                    allowed.reach = Reach::Boundary;
+                    allowed.target = Target::Pods(name.into(), Selector::default());
+                }
+            }
+            true
+        });
+        !application.leaves_out(policy.workload, policy.direction)
     }
 
     fn add(&'a self, policy: &mut Policy<'a>, edge: &'a Edge, peer: &'a EdgeEnd, form: Form) {
@@ -422,6 +454,9 @@ impl Uncovered<'_> {
             }
             (_, EdgeEnd::Symbol(Symbol::CiliumIngress)) => {
                 "no NetworkPolicy can name Cilium's proxy; use --enforcer cilium".to_owned()
+            }
+            (_, EdgeEnd::Symbol(symbol @ Symbol::IngressController)) => {
+                format!("add --from-cluster, or name this peer, for example with {} {}", symbol.flag(), symbol.example())
             }
             (_, EdgeEnd::Symbol(symbol)) => format!("name this peer, for example with {} {}", symbol.flag(), symbol.example()),
             (UncoveredReason::HostNetwork, _) => {

@@ -14,6 +14,7 @@ use crate::inventory::Inventory;
 use crate::options::{Options, Scope};
 use crate::{application, cilium, hops};
 
+mod closed_pods;
 mod connection;
 mod coverage;
 mod dns;
@@ -71,11 +72,7 @@ pub fn derive<'a>(
     let (mut derivation, mut index) = find_connections(manifests, cluster, options)?;
     index.assume(Some(derivation.enforcer), Some(&options.cluster_domain));
     hops::add(&mut derivation, &index);
-    application::closed_pods::leave_out(
-        &mut derivation,
-        index,
-        cluster.iter().chain(&manifests.objects),
-    );
+    closed_pods::leave_out(&mut derivation, index, cluster.iter().chain(&manifests.objects));
     Ok(derivation)
 }
 

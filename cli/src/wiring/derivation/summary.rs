@@ -4,6 +4,7 @@ use netenf_api::Direction;
 use netenf_derive::backend::application;
 use netenf_derive::{
     Derivation, Edge, EdgeEnd, FindingKind, Language, Origin, Policy, Risk, Scope, Symbol,
+    UnknownClients,
 };
 
 use super::Inputs;
@@ -68,7 +69,7 @@ fn boundaries(derivation: &Derivation<'_>, policies: &[Policy<'_>]) -> Vec<Strin
 
     let servers = list_some(derivation.closed_servers(), MAX_NAMED);
     if !servers.is_empty() {
-        lines.push(format!("No caller from outside reaches {servers}."));
+        lines.push(format!("No client from outside is declared for {servers}."));
         lines.push(format!(
             "  To admit one, annotate the workload with {}/intent-from: namespace/NAME:PORT",
             netenf_api::GROUP
@@ -84,7 +85,12 @@ fn narrow_policies(derivation: &Derivation<'_>) -> Vec<String> {
     ];
 
     let findings = derivation.findings.iter();
-    let wide = findings.filter(|wide| wide.kind == FindingKind::Broad && wide.risk == Risk::None);
+    let admits_unknown = derivation.options.unknown_clients != UnknownClients::Closed;
+    let wide = findings.filter(|finding| {
+        let is_wide =
+            finding.kind == FindingKind::Broad || (finding.lacks_client && admits_unknown);
+        is_wide && finding.risk == Risk::None
+    });
     let wide: Vec<_> = wide.collect();
     let shown = wide.iter().take(MAX_NAMED);
     lines.extend(shown.map(|wide| format!("  wider   {}: {}", wide.subject, wide.message)));

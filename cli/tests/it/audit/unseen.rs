@@ -255,7 +255,7 @@ const DERIVE: &str = "derive -f repo -n shop --direction egress --enforcer calic
     --ingress-controller ingress-nginx/app.kubernetes.io/name=ingress-nginx";
 
 #[rstest]
-#[case("outside-clients", "all", "No caller from outside reaches shop/deployment/secrets")]
+#[case("outside-clients", "all", "No client from outside is declared for shop/deployment/secrets")]
 #[case(
     "own-ingress",
     "all",

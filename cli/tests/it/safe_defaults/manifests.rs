@@ -105,6 +105,40 @@ fn an_ingress_is_never_cut() {
     assert!(!works(&environment, "sales/crm", "api:8080", ""));
 }
 
+#[rstest]
+#[case::right("ingress-nginx", false, 0)]
+#[case::misspelt("ingres-nginx", false, 1)]
+#[case::on_the_network_of_the_host("ingress-nginx", true, 1)]
+fn a_named_ingress_controller_is_compared_with_the_objects(
+    #[case] namespace: &str,
+    #[case] is_host_network: bool,
+    #[case] code: i32,
+) {
+    let environment = desk();
+    environment
+        .write("ingress.yaml", INGRESS.replace("spec: {", "spec: {ingressClassName: nginx, "));
+    let controller = CONTROLLER
+        .replace("edge", "ingress-nginx")
+        .replace("app: proxy", "app.kubernetes.io/name: ingress-nginx")
+        .replace("spec: {", &format!("spec: {{hostNetwork: {is_host_network}, "));
+    environment.write("proxy.yaml", controller);
+
+    let run = environment.run(&format!(
+        "{DERIVE} -f ingress.yaml --cluster-state proxy.yaml --ingress-controller namespace/{namespace}"
+    ));
+
+    assert_eq!(run.code, code, "{run}");
+    assert_eq!(run.stderr.contains("ingress-nginx/pod/proxy serves it"), code == 1, "{run}");
+}
+
+#[test]
+fn the_summary_names_the_ports_that_are_opened_for_unknown_clients() {
+    let run = desk().run(&format!("{DERIVE} --scope workload --unknown-clients namespace"));
+    let line =
+        "wider   desk/service/db: no client found for 5432/TCP, so it admits its whole namespace";
+    assert!(run.stderr.contains(line), "{run}");
+}
+
 #[test]
 fn a_declared_caller_admits_its_namespace_on_that_port() {
     let environment = desk();

@@ -209,6 +209,7 @@ fn numbered<'a>(
 fn peer_name(allowed: &Allowed<'_>) -> String {
     match (&allowed.target, allowed.peer) {
         (Target::Pods(namespace, pods), _) if pods.is_empty() => format!("all pods of {namespace}"),
+        (Target::Entity(_), EdgeEnd::World) => "everyone outside the cluster".to_owned(),
         (Target::Anywhere, _) | (_, EdgeEnd::World) => "everyone".to_owned(),
         (_, peer) => peer.to_string(),
     }

@@ -112,8 +112,8 @@ impl Compiler<'_, '_> {
             if !is_inside {
                 self.findings.insert(gap.finding.clone());
             }
-            let may_be_cut =
-                !is_inside && gap.finding.risk.matters(self.options, &self.applications);
+            let may_be_cut = !is_inside
+                && self.options.is_affected_by(gap.finding.risk, self.applications.len());
             let edges = if may_be_cut { &mut reported } else { &mut inner };
             let own = EdgeEnd::Workload(gap.workload.clone());
             let peer = EdgeEnd::Unknown(gap.peer.clone());

@@ -2,18 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use netenf_analysis::boundary::Admission;
 use netenf_api::Direction;
 use netenf_policy::Selector;
-use netenf_proposals::backend::Target;
-use netenf_proposals::render::learned_direction;
+use netenf_proposals::default_deny::MAX_PARTS;
 
 use super::Derivation;
 use crate::application::Application;
 use crate::edge::{Edge, Rule};
+use crate::inventory::workloads_in;
 use crate::options::Scope;
-use crate::peer::{EdgeEnd, Symbol, WorkloadId, describe};
-use crate::policy::{Policy, Reach};
+use crate::peer::{EdgeEnd, WorkloadId, describe};
 use crate::workload::Workload;
 
 /// The ports of SSH, mail and the web. On others, as for a database, a name often has a private address.
@@ -23,6 +21,40 @@ const PUBLIC_PORTS: [u16; 7] = [22, 25, 80, 443, 465, 587, 993];
 const PRIVATE_DOMAINS: [&str; 6] = [".corp", ".home", ".internal", ".intranet", ".lan", ".local"];
 
 impl Derivation<'_> {
+    /// The selectors of the pods behind a boundary. Each needs a policy of its own.
+    pub(crate) fn bounded_pods(
+        &self,
+        application: &Application,
+        direction: Direction,
+    ) -> Vec<Selector> {
+        let closed: BTreeSet<_> = application.closed_in(direction).cloned().collect();
+        let parts = application.selectors.iter().map(|pods| pods.without(&closed, MAX_PARTS));
+        if let Some(parts) = parts.collect::<Option<Vec<_>>>() {
+            return parts.concat();
+        }
+
+        let members = application.members.iter().map(|id| &self.workloads[id]);
+        let bounded = members
+            .filter(|member| member.is_managed && !application.leaves_out(member, direction));
+        bounded.flat_map(|member| self.bounded_part(application, member, direction)).collect()
+    }
+
+    /// The selectors for the pods of one workload, without the closed workloads that its own matches.
+    pub(crate) fn bounded_part(
+        &self,
+        application: &Application,
+        workload: &Workload<'_>,
+        direction: Direction,
+    ) -> Vec<Selector> {
+        let is_matched = |closed: &&Selector| {
+            workloads_in(&self.workloads, &application.namespace).any(|other| {
+                closed.matches(&other.labels) && workload.selector.matches(&other.labels)
+            })
+        };
+        let closed = application.closed_in(direction).filter(is_matched).cloned().collect();
+        workload.selector.without(&closed, MAX_PARTS).unwrap_or_default()
+    }
+
     /// The application of a workload.
     pub fn application_of(&self, workload: &Workload<'_>) -> Option<&Application> {
         self.applications.iter().find(|application| application.members.contains(&workload.id))
@@ -53,7 +85,7 @@ impl Derivation<'_> {
             && self.options.internet.iter().any(|name| name == "all")
     }
 
-    /// The workloads behind a boundary that a Service offers, and that no client outside may call.
+    /// The workloads behind a boundary that a Service offers, and that have no declared client outside.
     /// Those without any known client come first. A scraper, a test and a replica are no clients.
     pub fn closed_servers(&self) -> Vec<EdgeEnd> {
         let calls = self.edges.iter().filter(|edge| {
@@ -103,37 +135,6 @@ impl Derivation<'_> {
                 || self.is_inside(&edge.destination, &edge.source)
                 || (is_to_public_host(edge)
                     && (self.has_internet(&edge.source) || !self.is_accepted(edge))))
-    }
-
-    /// Turns the rules of a workload into those of its boundary. Returns whether it is behind one.
-    pub(crate) fn admit(&self, policy: &mut Policy<'_>) -> bool {
-        let Some(application) = self.application_of(policy.workload) else { return true };
-        let direction = learned_direction(policy.direction);
-
-        policy.allowed.retain_mut(|allowed| {
-            if *allowed.peer == EdgeEnd::Symbol(Symbol::Dns) {
-                allowed.reach = Reach::Boundary;
-                return true;
-            }
-            let Target::Pods(namespace, pods) = allowed.target.clone() else { return true };
-            let is_discovering = || {
-                let has_rule = |rule| allowed.edge.has_rule(rule);
-                !pods.is_empty() && (has_rule(Rule::Route) || has_rule(Rule::Scrape))
-            };
-            match Admission::of(&application.namespace, direction, Some(&namespace), is_discovering)
-            {
-                // In a shared namespace, the pods of other applications get exceptions.
-                Admission::Inside => return !application.is_namespace(),
-                Admission::Exception => {}
-                Admission::AllPorts => allowed.reach = Reach::AllPorts,
-                Admission::Namespace(name) => {
-                    allowed.reach = Reach::Boundary;
-                    allowed.target = Target::Pods(name.into(), Selector::default());
-                }
-            }
-            true
-        });
-        !application.leaves_out(policy.workload, policy.direction)
     }
 
     /// Whether `own` is a workload, and all of `peer` is in its application.

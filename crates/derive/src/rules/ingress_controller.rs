@@ -11,8 +11,9 @@ use super::route::{GATEWAY_API, RouteApi};
 use crate::cilium;
 use crate::compiler::Compiler;
 use crate::document::Document;
+use crate::finding::{Finding, FindingKind};
 use crate::json::Fields as _;
-use crate::peer::{EdgeEnd, Symbol};
+use crate::peer::{EdgeEnd, Symbol, describe};
 use crate::workload::{Origin, Workload};
 
 const UNKNOWN: EdgeEnd = EdgeEnd::Symbol(Symbol::IngressController);
@@ -56,6 +57,38 @@ pub(super) fn find(compiler: &Compiler<'_, '_>, api: RouteApi, route: &Document)
             gateways.flat_map(|name| istio_gateway_pods(compiler, route, name)).collect()
         }
     }
+}
+
+/// The finding if the objects show which pods serve an Ingress, and the user has named other pods.
+/// Addresses cannot be compared.
+pub(super) fn find_misnamed(compiler: &Compiler<'_, '_>, ingress: &Document) -> Option<Finding> {
+    let named = compiler.bindings.get(&Symbol::IngressController)?.iter();
+    let named: Vec<_> = named.map(|binding| binding.peer.pods()).collect::<Option<_>>()?;
+    let found = by_name(compiler, ingress_controller(compiler, ingress), "");
+    let controllers = found.iter().filter_map(|end| {
+        let EdgeEnd::Workload(id) = end else { return None };
+        Some(&compiler.inventory.workloads[id])
+    });
+
+    // No selector matches a pod on the host's network.
+    let is_named = |workload: &Workload<'_>| {
+        !workload.is_host_network
+            && named.iter().any(|(namespace, pods)| {
+                **namespace == workload.id.namespace && pods.matches(&workload.labels)
+            })
+    };
+    if controllers.clone().any(is_named) {
+        return None;
+    }
+
+    let controller = controllers.clone().next()?;
+    let flag = Symbol::IngressController.flag();
+    let network = if controller.is_host_network { " from the host's network" } else { "" };
+    let message = format!(
+        "{} serves it{network}, and {flag} does not match that; leave out the flag",
+        describe(&controller.id)
+    );
+    Some(Finding::new(FindingKind::Undeclared, ingress.describe(), message))
 }
 
 /// Whether a workload has the labels of a controller in the table.

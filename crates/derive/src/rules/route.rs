@@ -67,6 +67,11 @@ pub(super) fn add(compiler: &mut Compiler<'_, '_>) {
         if clients.is_empty() {
             report_mesh_route(compiler, route);
         }
+        if matches!(api, RouteApi::Ingress) {
+            let finding = ingress_controller::find_misnamed(compiler, route);
+            compiler.findings.extend(finding);
+        }
+
         let backends = backends(compiler, api, route);
         for client in &clients {
             for Backend { path, namespace, name, port } in &backends {

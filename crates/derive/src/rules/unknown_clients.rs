@@ -81,12 +81,12 @@ fn add_ports(
         UnknownClients::Closed if !others.is_empty() => (
             None,
             "at most replicas, scrapers and tests reach it",
-            "declare its clients in an intent, learn them, or use --unknown-clients",
+            "declare its clients in an intent, list the port there under ignore, or use --unknown-clients namespace",
         ),
         UnknownClients::Closed => (
             None,
             "it stays closed",
-            "declare its clients in an intent, learn them, or use --unknown-clients",
+            "declare its clients in an intent, list the port there under ignore, or use --unknown-clients namespace",
         ),
         UnknownClients::Namespace => (
             Some(EdgeEnd::Pods(document.namespace.clone(), Labels::default())),

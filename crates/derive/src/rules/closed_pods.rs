@@ -9,10 +9,9 @@ use netenf_objects::Index;
 use netenf_objects::index::is_written_by_us;
 use netenf_objects::object::parse_object;
 use netenf_policy::{Layer, Policy, PolicyObject, Selector};
-use netenf_proposals::default_deny::MAX_PARTS;
 use netenf_proposals::render::learned_direction;
 
-use super::Application;
+use crate::application::{Application, ClosedPods};
 use crate::derivation::Derivation;
 use crate::document::Document;
 use crate::finding::{Finding, FindingKind};
@@ -20,68 +19,9 @@ use crate::inventory::workloads_in;
 use crate::verdicts;
 use crate::workload::Workload;
 
-/// Pods that another policy has closed.
-#[derive(Debug, Clone)]
-pub struct ClosedPods {
-    /// That policy.
-    pub policy: PolicyObject,
-    /// The direction in which it closes them.
-    pub direction: Direction,
-    pods: Selector,
-}
-
-impl Application {
-    /// Whether the boundary leaves a workload out.
-    pub(crate) fn leaves_out(&self, workload: &Workload<'_>, direction: Direction) -> bool {
-        self.closed_in(direction).any(|pods| pods.matches(&workload.labels))
-    }
-
-    /// The selectors of the pods that other policies have closed.
-    pub(crate) fn closed_in(&self, direction: Direction) -> impl Iterator<Item = &Selector> {
-        let closed = self.closed.iter().filter(move |closed| closed.direction == direction);
-        closed.map(|closed| &closed.pods)
-    }
-}
-
-impl Derivation<'_> {
-    /// The selectors of the pods behind a boundary. Each needs a policy of its own.
-    pub(crate) fn bounded_pods(
-        &self,
-        application: &Application,
-        direction: Direction,
-    ) -> Vec<Selector> {
-        let closed: BTreeSet<_> = application.closed_in(direction).cloned().collect();
-        let parts = application.selectors.iter().map(|pods| pods.without(&closed, MAX_PARTS));
-        if let Some(parts) = parts.collect::<Option<Vec<_>>>() {
-            return parts.concat();
-        }
-
-        let members = application.members.iter().map(|id| &self.workloads[id]);
-        let bounded = members
-            .filter(|member| member.is_managed && !application.leaves_out(member, direction));
-        bounded.flat_map(|member| self.bounded_part(application, member, direction)).collect()
-    }
-
-    /// The selectors for the pods of one workload, without the closed workloads that its own matches.
-    pub(crate) fn bounded_part(
-        &self,
-        application: &Application,
-        workload: &Workload<'_>,
-        direction: Direction,
-    ) -> Vec<Selector> {
-        let is_matched = |closed: &&Selector| {
-            workloads_in(&self.workloads, &application.namespace).any(|other| {
-                closed.matches(&other.labels) && workload.selector.matches(&other.labels)
-            })
-        };
-        let closed = application.closed_in(direction).filter(is_matched).cloned().collect();
-        workload.selector.without(&closed, MAX_PARTS).unwrap_or_default()
-    }
-}
-
 /// Finds the closed pods of each application among the policies of `documents`. `index` has the
 /// other objects.
-pub(crate) fn leave_out<'a>(
+pub(super) fn leave_out<'a>(
     derivation: &mut Derivation<'_>,
     mut index: Index,
     documents: impl Iterator<Item = &'a Document>,
@@ -214,7 +154,7 @@ fn closed_applications(
         let policy =
             &closed.find(|closed| has_no_boundary || derived.contains(&closed.policy))?.policy;
         let message = format!(
-            "policies such as {policy} close its pods, and a boundary would open them; \
+            "policies such as {policy} select its pods already, so a boundary could only allow more; \
              add --scope workload, or first replace these policies"
         );
         let subject = format!("application {}/{}", application.namespace, application.name);
