@@ -9,6 +9,7 @@
 
 use std::cell::Cell;
 
+use k8s_openapi::jiff::{Timestamp, ToSpan as _};
 use netenf_testkit::binary::{peer_program, workspace_program};
 use netenf_testkit::control_plane::Loan;
 use netenf_testkit::guide::Shell;
@@ -45,6 +46,8 @@ enum Start {
     Empty,
     /// It has learned the traffic of the shop.
     Learned,
+    /// It has done that for more than a day.
+    LearnedForDay,
     /// Each workload of these namespaces is protected too.
     Protected(&'static [&'static str]),
 }
@@ -89,7 +92,7 @@ impl Cluster {
 }
 
 #[rstest]
-#[case::readme("README.md", Start::Learned)]
+#[case::readme("README.md", Start::LearnedForDay)]
 #[case::audit("docs/guides/audit.md", Start::Learned)]
 #[case::blocked("docs/guides/blocked.md", Start::Protected(&["shop"]))]
 #[case::boundary("docs/guides/boundary.md", Start::Learned)]
@@ -109,6 +112,13 @@ fn a_page_shows_the_real_output(#[case] page: &str, #[case] start: Start) {
     shell.set("PLUGIN_FLAGS", &format!("--direct={}", agent.address("grpc")));
     shell.run_ok("kubectl apply -f manifests");
 
+    if start == Start::LearnedForDay {
+        let mut flows = TRAFFIC.map(|flow| feed.flow(flow));
+        for flow in &mut flows {
+            flow["time"] = (Timestamp::now() - 25.hours()).to_string().into();
+        }
+        cluster.send(&flows);
+    }
     if start != Start::Empty {
         cluster.send(&TRAFFIC.map(|flow| feed.flow(flow)));
     }

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use netenf_api::metadata::is_of_boundary;
 use netenf_api::{Backend, Direction, Gap};
 use netenf_learn::wording::list_some;
 use netenf_learn::{ClusterLookup as _, GapKind, LogKind, UNREPORTED, Workload, without_cluster};
@@ -110,8 +111,10 @@ impl NamespaceCoverage {
         let status = policy.status.get_or_insert_default();
         status.learned_since = self.since.clone().or(policy.metadata.creation_timestamp.clone());
         // A folder stores no time of creation, and its recording may be older than the namespace.
-        if policy.metadata.creation_timestamp.is_none() {
-            policy.metadata.creation_timestamp.clone_from(&self.first_connection);
+        // A boundary is built from all that the namespace has recorded, also before it was created.
+        let created = &mut policy.metadata.creation_timestamp;
+        if created.is_none() || is_of_boundary(&object.key().name) {
+            *created = created.take().into_iter().chain(self.first_connection.clone()).min();
         }
         let is_silent = object.listed_violations().next().is_none();
         for mut gap in self.gaps.iter().cloned() {
