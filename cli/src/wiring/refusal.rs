@@ -15,13 +15,15 @@ use crate::output::{self, escaped_line, list_some, pluralize};
 /// The most policies and details that one check names.
 const MAX_NAMED: usize = 3;
 
-const HEADINGS: [&str; 2] = ["Not watched long enough, or not completely", "Checks that fail"];
+const NOT_WATCHED: &str = "Not watched long enough, or not completely";
+const FAILED: &str = "Checks that fail";
 
 /// The checks of several policies with the same name and hint.
 struct Group<'a> {
     first: &'a Check,
     policies: Vec<String>,
     details: Vec<&'a str>,
+    known_details: BTreeSet<&'a str>,
 }
 
 /// Parses the values of `--accept`.
@@ -123,12 +125,12 @@ pub(crate) fn check_lines(outcome: &NamespacePlan) -> Vec<String> {
         | CheckName::Source
         | CheckName::Restart
         | CheckName::Unread
-        | CheckName::Monitor => HEADINGS[0],
-        _ => HEADINGS[1],
+        | CheckName::Monitor => NOT_WATCHED,
+        _ => FAILED,
     };
 
     let mut lines = Vec::new();
-    for heading in HEADINGS {
+    for heading in [NOT_WATCHED, FAILED] {
         let listed: Vec<_> = groups.iter().filter(|group| heading_of(group) == heading).collect();
         if !listed.is_empty() {
             lines.push(format!("{heading}:"));
@@ -161,27 +163,27 @@ fn group(outcome: &NamespacePlan, result: CheckResult) -> Vec<Group<'_>> {
 fn add<'a>(groups: &mut Vec<Group<'a>>, policy: String, check: &'a Check) {
     // Windows and counts differ between policies, and the cause is the same.
     let is_alike =
-        |group: &&mut Group<'_>| (group.first.name, &group.first.hint) == (check.name, &check.hint);
-    let details = check.details.iter().map(String::as_str);
-    let Some(group) = groups.iter_mut().find(is_alike) else {
-        return groups.push(Group {
+        |group: &Group<'_>| (group.first.name, &group.first.hint) == (check.name, &check.hint);
+    let group = match groups.iter().position(is_alike) {
+        Some(position) => &mut groups[position],
+        None => groups.push_mut(Group {
             first: check,
-            policies: vec![policy],
-            details: details.collect(),
-        });
+            policies: Vec::new(),
+            details: Vec::new(),
+            known_details: BTreeSet::new(),
+        }),
     };
+
     group.policies.push(policy);
-    for detail in details {
-        if !group.details.contains(&detail) {
-            group.details.push(detail);
-        }
-    }
+    let details = check.details.iter().map(String::as_str);
+    group.details.extend(details.filter(|detail| group.known_details.insert(detail)));
 }
 
 impl Group<'_> {
     fn lines(&self) -> Vec<String> {
         let policies = list_some(&self.policies, MAX_NAMED);
-        let mut lines = vec![format!("{} ({policies})", self.first.message)];
+        let message = self.first.message_for(self.details.len());
+        let mut lines = vec![format!("{message} ({policies})")];
         lines.extend(self.details.iter().take(MAX_NAMED).map(|detail| format!("  - {detail}")));
         if let more @ 1.. = self.details.len().saturating_sub(MAX_NAMED) {
             lines.push(format!("  - and {more} more, which promote --protect --all-checks lists"));

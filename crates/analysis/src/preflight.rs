@@ -57,7 +57,7 @@ pub use recorded_workloads::RecordedWorkloads;
 pub use selectors::find_missed_pods;
 pub use stale::find_stale_rules;
 use traffic::{connection, traffic, uncovered};
-pub use traffic::{find_uncovered, is_kept_blocked, key_of_denied};
+pub use traffic::{find_uncovered, is_kept_blocked};
 pub use widened::find_widened;
 use window::{quiet, window};
 
@@ -103,6 +103,14 @@ impl Check {
 
     fn into_note(self) -> Self {
         Self { result: CheckResult::Note, hint: None, ..self }
+    }
+
+    /// The message for `count` details, if it ends with their number.
+    pub fn message_for(&self, count: usize) -> String {
+        match self.message.strip_suffix(&format!(": {}", self.details.len())) {
+            Some(title) => format!("{title}: {count}"),
+            None => self.message.clone(),
+        }
     }
 
     /// The result as a word for people.

@@ -241,7 +241,8 @@ fn hidden_addresses(index: &Index, object: &Resource) -> Option<Check> {
         .filter(|rule| networks.iter().any(|network| is_added_for_network(rule, network)));
     let written: Vec<IpNet> =
         rules.clone().next().and_then(|_| object.translate())?.0.blocks().collect();
-    let (mut details, mut result) = (Vec::new(), CheckResult::Note);
+    let mut details = Vec::new();
+    let mut result = CheckResult::Note;
     for rule in rules {
         let port = port_name(rule.port, None, rule.protocol);
         for block in address_blocks(&rule.peer)

@@ -23,9 +23,6 @@ mod linkerd;
 mod tunnel;
 mod waypoint;
 
-/// How many details of a check are listed.
-pub(super) const MAX_DETAILS: usize = 10;
-
 /// Checks policies with the cluster's objects.
 pub struct ClusterChecks<'a> {
     index: &'a Index,
@@ -304,24 +301,13 @@ fn direction_name(direction: Direction) -> &'static str {
     }
 }
 
-/// A failed check with its details, of which only the first are listed; `None` without any.
+/// A failed check with its details and their number; `None` without any.
 pub(super) fn finding(name: CheckName, message: &str, details: Vec<String>) -> Option<Check> {
     let message = format!("{message}: {}", details.len());
-    let details = first_details(details);
     if details.is_empty() {
         return None;
     }
     Some(Check { name, result: CheckResult::Fail, message, hint: None, details })
-}
-
-/// The first details, and a line that counts the others.
-pub(super) fn first_details(mut details: Vec<String>) -> Vec<String> {
-    let more = details.len().saturating_sub(MAX_DETAILS);
-    if more > 0 {
-        details.truncate(MAX_DETAILS);
-        details.push(format!("and {more} more"));
-    }
-    details
 }
 
 #[cfg(test)]

@@ -18,7 +18,7 @@ use netenf_proposals::lifecycle::{Resource, Stored};
 use netenf_proposals::render;
 use netenf_proposals::text::Subcommand;
 
-use super::cluster::{MAX_DETAILS, finding};
+use super::cluster::finding;
 use super::expected::{self, Cause, DeclaredConnection, ExpectedConnection, Host};
 use super::missing_rule::RuleHint;
 use super::open::OtherPolicies;
@@ -36,6 +36,9 @@ use crate::unchecked::{UncheckedConnection, UnreadAddress};
 mod connections;
 
 use connections::{expected_connections, is_answered_by_addresses};
+
+/// The most connections for which one hint has rules.
+const MAX_ADVISED: usize = 10;
 
 /// What policies that are promoted together do to the connections that are expected.
 #[derive(Debug)]
@@ -348,7 +351,7 @@ impl<'a> Outlook<'a> {
         let check = finding(name, message, details.collect())?;
         let mut opens_port = false;
         let mut rules: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-        for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_DETAILS) {
+        for Finding { connection, direction, ports, .. } in findings.iter().take(MAX_ADVISED) {
             let Some(direction) = *direction else { continue };
             for RuleHint { field, rule } in
                 missing_rule::write(self.index, connection, policy.tier.layer, direction, ports)

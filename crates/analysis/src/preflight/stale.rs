@@ -18,8 +18,12 @@ use crate::query::qualified_name;
 /// Kinds whose pods are expected to end.
 const SHORT_LIVED: [&str; 4] = ["CronJob", "Job", "Pod", "Pods"];
 
-/// Ends the line about a selector whose pods may have been replaced.
-const SIMILAR_PODS: &str = "look similar, but have other labels";
+/// A selector that matches no running pod.
+struct EmptySelector {
+    description: String,
+    /// Whether similar pods run, which may have replaced its own.
+    has_successor: bool,
+}
 
 /// Describes what the rules of `object` were written for and miss now: pods with other labels, new
 /// endpoints of Services and of the API server, and workloads that were replaced. It looks at this
@@ -42,7 +46,7 @@ pub fn find_stale_rules(index: &Index, object: &Resource) -> Vec<String> {
     });
     let denied = denied.map(|connection| format!("no rule allows {}", connection.describe()));
     found.extend(denied.collect::<BTreeSet<_>>());
-    found.extend(without_pods(index, object, &policy));
+    found.extend(without_pods(index, object, &policy).into_iter().map(|empty| empty.description));
     found
 }
 
@@ -51,8 +55,9 @@ pub(super) fn check(index: &Index, object: &Resource, policy: &Policy) -> Option
     if policy.tier.layer != Layer::Network {
         return None;
     }
-    let details = without_pods(index, object, policy);
-    let has_successor = details.iter().any(|detail| detail.ends_with(SIMILAR_PODS));
+    let selectors = without_pods(index, object, policy);
+    let has_successor = selectors.iter().any(|empty| empty.has_successor);
+    let details = selectors.into_iter().map(|empty| empty.description).collect();
     let check = finding(CheckName::Stale, "selectors that match no running pod", details)?;
     // Selectors that miss the pods of a known workload fail a check of their own.
     if !missed_pods(index, object, Some(policy)).is_empty() {
@@ -73,7 +78,7 @@ fn pod_peers(policy: &Policy) -> impl Iterator<Item = &PodSet> {
     policy.all_peers().filter_map(|peer| if let Peer::Pods(set) = peer { Some(set) } else { None })
 }
 
-fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String> {
+fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<EmptySelector> {
     let is_short_lived = |selector: &Selector| {
         object.evidence().iter().any(|rule| {
             rule.peer.kind.as_deref().is_some_and(|kind| SHORT_LIVED.contains(&kind))
@@ -106,16 +111,19 @@ fn without_pods(index: &Index, object: &Resource, policy: &Policy) -> Vec<String
             if is_cron_job { None } else { successor(index, policy, &namespace, labels) };
         let successor =
             successor.filter(|workload| !is_short_lived || SHORT_LIVED.contains(&&*workload.kind));
-        let ending = match successor {
+        let ending = match &successor {
             Some(workload) => {
-                format!("; the pods of {} {SIMILAR_PODS}", qualified_name(&workload))
+                let name = qualified_name(workload);
+                format!("; the pods of {name} look similar, but have other labels")
             }
             None if idle.is_some() || is_short_lived => return None,
             None => String::new(),
         };
         let pairs: Vec<String> =
             selector.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        Some(format!("{what} selects no pod with {} in {namespace}{ending}", pairs.join(",")))
+        let description =
+            format!("{what} selects no pod with {} in {namespace}{ending}", pairs.join(","));
+        Some(EmptySelector { description, has_successor: successor.is_some() })
     });
     found.collect()
 }
@@ -135,6 +143,7 @@ fn successor(
         let values =
             || old.iter().map(|(key, value)| (value, labels.value(key).unwrap_or_default()));
         values().all(|(old, new)| old == new || (has_digit(old) && has_digit(new)))
+            && values().any(|(old, new)| old != new)
             && values().any(|(old, new)| !letters(old).is_empty() && letters(old) == letters(new))
     };
     let is_known = |labels: &Labels| {

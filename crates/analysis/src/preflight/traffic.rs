@@ -10,7 +10,6 @@ use netenf_proposals::lifecycle::peer::is_listed_peer;
 use netenf_proposals::text::{Subcommand, describe_unexpected_denials, times, uncovered_reason};
 use netenf_proposals::{advice, boundary, render};
 
-use super::cluster::first_details;
 use super::{Check, CheckName, CheckResult, PreflightInput, failure, item};
 use crate::evaluator::monitor::{DeniedTraffic, to_violation};
 
@@ -118,7 +117,7 @@ pub(super) fn traffic(input: &PreflightInput<'_>) -> Check {
         " or ",
         Subcommand::Ack.with(["ID", "--reason", "TEXT"])
     ];
-    let details = first_details(open.iter().map(|(traffic, _)| connection(traffic)).collect());
+    let details = open.iter().map(|(traffic, _)| connection(traffic)).collect();
     Check { details, ..failure(CheckName::Traffic, message, hint) }
 }
 
@@ -171,7 +170,7 @@ pub fn is_kept_blocked(all: &KeptBlocked, object: &Resource, denied: &DeniedTraf
 }
 
 /// The connection of what `object` denies. Its status may know more about the peer than the edge.
-pub fn key_of_denied(object: &Resource, denied: &DeniedTraffic) -> ConnectionKey {
+fn key_of_denied(object: &Resource, denied: &DeniedTraffic) -> ConnectionKey {
     let Some(new) = to_violation(denied, Mode::Protect) else {
         return ConnectionKey::of_edge(&denied.edge);
     };

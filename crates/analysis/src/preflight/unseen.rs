@@ -14,7 +14,7 @@ use netenf_proposals::text::times;
 
 use super::cluster::finding;
 use super::stale::is_peer;
-use super::{Check, CheckName, CheckResult};
+use super::{Check, CheckName};
 use crate::query::qualified_name;
 
 /// The ends of all recorded connections.
@@ -32,8 +32,12 @@ pub(super) struct RecordedEnds<'a> {
 impl<'a> RecordedEnds<'a> {
     pub(super) fn new(index: &'a Index, edges: &'a [ObservedEdge]) -> Self {
         let identities = edges.iter().filter_map(|edge| edge.source.peer.identity.as_deref());
-        let (identities, workloads) = (identities.collect(), HashSet::new());
-        let mut ends = Self { index, workloads, identities, unattributed: Vec::new() };
+        let mut ends = Self {
+            index,
+            workloads: HashSet::new(),
+            identities: identities.collect(),
+            unattributed: Vec::new(),
+        };
         for edge in edges {
             for direction in Direction::BOTH {
                 let (end, _) = direction.subject_and_peer(&edge.source, &edge.destination);
@@ -74,7 +78,7 @@ impl<'a> RecordedEnds<'a> {
         let jobs = Check::listing(CheckName::Unseen, message, names(jobs), hint);
         let message = "workloads without pods, which get only their declared calls";
         let idle = finding(CheckName::Unseen, message, names(idle));
-        [jobs, idle.map(|check| Check { result: CheckResult::Note, ..check })]
+        [jobs, idle.map(Check::into_note)]
     }
 
     /// Fails for connections that the policy would deny if their unknown pods were its own.
@@ -94,10 +98,8 @@ impl<'a> RecordedEnds<'a> {
             Some(format!("{}, {}", ConnectionKey::of_edge(edge), times(edge.count)))
         });
         let message = "connections of unknown pods, denied if these are its own";
-        let check = finding(CheckName::Unattributed, message, details.collect())?;
-        let hint = "learn these flows with objects from the time when the pods existed, or accept with \
-                    --accept unattributed";
-        Some(Check { hint: Some(hint.into()), ..check })
+        let hint = "learn these flows with objects from the time when the pods existed";
+        Check::listing(CheckName::Unattributed, message, details.collect(), hint)
     }
 
     /// Whether the rules of an ingress policy have taken a pod of its own namespace into account.

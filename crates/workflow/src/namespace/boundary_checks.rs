@@ -94,12 +94,11 @@ pub(super) fn find_blind_spots(
     for check in checks.concat() {
         let is_same = |known: &&mut Check| {
             (known.name, known.result, &known.hint) == (check.name, check.result, &check.hint)
-                && split_count(known).0 == split_count(&check).0
+                && known.message_for(0) == check.message_for(0)
         };
         match merged.iter_mut().find(is_same) {
             Some(known) if check.name == CheckName::Restart => {
-                let ((title, count), (_, more)) = (split_count(known), split_count(&check));
-                known.message = format!("{title}: {}", count + more);
+                known.message = known.message_for(known.details.len() + check.details.len());
                 known.details.extend(check.details);
             }
             Some(known) if *known == check => {}
@@ -107,10 +106,4 @@ pub(super) fn find_blind_spots(
         }
     }
     merged
-}
-
-/// The message of a check without its count, and that count.
-fn split_count(check: &Check) -> (&str, usize) {
-    let (title, count) = check.message.rsplit_once(": ").unwrap_or((&check.message, ""));
-    (title, count.parse().unwrap_or_default())
 }

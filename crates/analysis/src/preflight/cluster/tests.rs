@@ -117,11 +117,11 @@ fn finds_risks_of_ingress(#[case] more: &str, #[case] rules: &str, #[case] expec
 }
 
 #[test]
-fn counts_the_details_that_it_does_not_list() {
+fn a_check_has_all_its_details() {
     let policies: Vec<String> =
         (10..22).map(|number| CLUSTER_WIDE.replace("base", &format!("p{number}"))).collect();
     let warnings = findings(&policies.join("\n---\n"), "web", "Egress", TO_DB);
-    assert!(warnings[0].ends_with("ClusterNetworkPolicy p19; and 2 more"), "{warnings:?}");
+    assert!(warnings[0].ends_with("ClusterNetworkPolicy p21"), "{warnings:?}");
 }
 
 #[rstest]
