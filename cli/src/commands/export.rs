@@ -1,6 +1,6 @@
 //! `export`: prints or writes policies as Kubernetes objects.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -34,11 +34,12 @@ use crate::args::GlobalArgs;
 use crate::error::{CommandError, Exit};
 use crate::output::{self, escaped, pluralize, print, report};
 use crate::wiring::StateArgs;
-use crate::wiring::derivation::store::{application_files, native_files};
+use crate::wiring::derivation::store::native_files;
 use crate::wiring::form;
 use crate::wiring::refusal::{self, accept_parser};
 use crate::wiring::selection::{Selection, allow_namespaces, describe_namespaces};
 
+mod applications;
 mod chart;
 mod checksum;
 mod expressions;
@@ -213,12 +214,8 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
         let policies = selected
             .iter()
             .filter_map(|stored| policy_to_export(&stored.object, args.assume_protect));
-        report_applications(
-            global,
-            index,
-            args.form,
-            policies.filter(|policy| policy.spec.mode == Mode::Protect),
-        )?;
+        let protecting = policies.filter(|policy| policy.spec.mode == Mode::Protect);
+        applications::check(global, args, index, protecting)?;
     }
     if skipped > 0 {
         report(&format!(
@@ -279,8 +276,12 @@ impl Args {
         traffic: &RecordedTraffic,
     ) -> Result<(), CommandError> {
         let mut blocking: Vec<_> = selected.iter().map(|stored| &stored.object).collect();
-        let namespaces: BTreeSet<_> =
+        let mut namespaces: BTreeSet<_> =
             blocking.iter().map(|object| object.key().namespace).collect();
+        // A namespace that has lost all its files would be opened.
+        if !self.selection.is_given() {
+            namespaces.extend(session.namespaces_with_history()?);
+        }
         blocking.retain(|object| {
             let mode = if self.form == Form::Wnp { object.mode() } else { object.mode_in_force() };
             let is_planned = || session.protection(&object.key().namespace).is_planned(object);
@@ -475,50 +476,6 @@ fn add_extended_rules(
         )));
     }
     Ok(native.add_extended_rules(&policy.spec, enforcer))
-}
-
-/// Says how to take the workloads of `exported` out of the policies of their applications.
-fn report_applications(
-    global: &GlobalArgs,
-    index: &Index,
-    form: Form,
-    exported: impl Iterator<Item = WorkloadNetworkPolicy>,
-) -> Result<(), CommandError> {
-    // Only the native form has the label by which derive knows the promoted workloads.
-    let export = if form == Form::Native { "the export" } else { "an export in the native form" };
-    let mut others = std::collections::BTreeSet::new();
-    let mut by_namespace = BTreeMap::<String, Vec<_>>::new();
-    for object in exported.map(Resource::from) {
-        let namespace = object.key().namespace;
-        if index.application_policies(&namespace).next().is_some() {
-            by_namespace
-                .entry(namespace)
-                .or_default()
-                .extend(object.translate().map(|(model, _)| Arc::new(model)));
-        } else if let Some(folder) = global.folder()
-            && others.insert(namespace.clone())
-            && !application_files(folder, &namespace)?.is_empty()
-        {
-            report(&escaped(&format!(
-                "warning: the policies of the applications in {namespace} keep these workloads open; without the agent, run derive --scope application with {export} as --cluster-state, and apply both"
-            )));
-        }
-    }
-    for (namespace, models) in &by_namespace {
-        for object in index.application_policies(namespace) {
-            let updated = index.updated_application_policy(
-                object,
-                models.iter().chain(index.promoted_policies(namespace)),
-            );
-            if let Some(selector) = updated.and_then(|policy| policy.spec?.pod_selector) {
-                report(&escaped(&format!(
-                    "warning: {object} keeps these workloads open; without the agent, apply the export, wait until it is enforced, and set its podSelector to {}",
-                    json!(selector)
-                )));
-            }
-        }
-    }
-    Ok(())
 }
 
 /// Prints the policy that sends lookups through Cilium's DNS proxy.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use netenf_proposals::text::{Command, Subcommand};
 use netenf_workflow::{Level, NamespacePlan};
 use netenf_workspace::Session;
-use netenf_workspace::step::{Outcomes, Targets};
+use netenf_workspace::step::{self, Outcomes, Targets};
 use serde::Serialize;
 
 use super::execution::{count_results, print_effects, result_line, summary_lines};
@@ -102,7 +102,7 @@ impl<'a> Steps<'a> {
         targets: &Targets,
         outcomes: &mut Outcomes,
     ) -> Result<(), CommandError> {
-        session.write_each(outcomes, targets)?;
+        step::write(session, outcomes, targets)?;
         let is_several = outcomes.len() > 1;
         for (namespace, outcome) in &*outcomes {
             let Some(outcome) = outcome.as_ref().ok().filter(|outcome| !outcome.is_refused())

@@ -179,6 +179,11 @@ impl Store for DirStore {
 }
 
 impl DirStore {
+    /// The namespaces that have a history, also if all their files are gone.
+    pub fn namespaces_with_history(&self) -> Result<Vec<String>, StoreError> {
+        history::namespaces(self)
+    }
+
     /// The last revision of each name in `namespace` that has a history, and that `is_missing`.
     pub fn last_revisions(
         &self,

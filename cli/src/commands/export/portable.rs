@@ -80,7 +80,8 @@ impl<'a> Target<'a> {
         &mut self,
         policy: WorkloadNetworkPolicy,
     ) -> Result<Resource, CommandError> {
-        let (mut object, mut findings) = (Resource::from(policy), Vec::new());
+        let mut object = Resource::from(policy);
+        let mut findings = Vec::new();
         if self.is_portable {
             object = self
                 .mapping

@@ -52,6 +52,11 @@ pub(super) fn read(store: &DirStore, namespace: &str, name: &str) -> Result<Hist
     Ok(history)
 }
 
+/// The namespaces that have a history.
+pub(super) fn namespaces(store: &DirStore) -> Result<Vec<String>, StoreError> {
+    Ok(names(store, "")?.into_keys().collect())
+}
+
 /// The last revision of each name in `namespace` that `is_missing`.
 pub(super) fn last_revisions(
     store: &DirStore,

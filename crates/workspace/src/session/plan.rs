@@ -17,7 +17,6 @@ use netenf_workflow::{Level, Plan, StoreView};
 use super::{Session, local_user};
 use crate::cluster::Cluster;
 use crate::error::{CommandError, Exit};
-use crate::step::{Outcomes, Targets};
 
 const UNREADABLE_OBJECTS: &str = "these objects cannot be read, so rules for tunnels and Services may be missing; save them again";
 
@@ -33,42 +32,12 @@ impl Session {
         Ok(exit)
     }
 
-    /// Reports the notes of the outcomes of a step, and writes their changes. On a cluster, a write that
-    /// fails becomes the outcome of its namespace, and the others continue.
-    pub fn write_each(
-        &self,
-        outcomes: &mut Outcomes,
-        targets: &Targets,
-    ) -> Result<(), CommandError> {
-        // Each write reads a folder again, so a folder gets all changes together.
-        let writes_once = !self.is_cluster() || self.writes_manifests();
-        let mut changes = Vec::new();
-        let mut revisions = Vec::new();
-        let mut is_accepted = false;
-        for outcome in outcomes.values_mut() {
-            let Ok(accepted) = outcome else { continue };
-            is_accepted |= !accepted.is_refused() && !accepted.plan.has_errors();
-            let plan = &mut accepted.plan;
-            if targets.are_whole() {
-                plan.remove_details();
-            }
-            self.report(plan.notes.iter().chain(&plan.warnings).cloned());
-
-            changes.extend(plan.operations.iter().cloned());
-            revisions.append(&mut plan.revisions);
-            if !writes_once
-                && !changes.is_empty()
-                && let Err(error) = self.write(mem::take(&mut changes), mem::take(&mut revisions))
-            {
-                *outcome = Err(error);
-            }
-        }
-
-        // An empty write still tidies a folder and completes its manifests, which a refusal must not.
-        if writes_once && (is_accepted || !changes.is_empty()) {
-            self.write(changes, revisions)?;
-        }
-        Ok(())
+    /// The selected namespaces in which a folder has ever changed a proposal or policy.
+    pub fn namespaces_with_history(&self) -> Result<Vec<String>, CommandError> {
+        let Some(store) = self.folder() else { return Ok(Vec::new()) };
+        let mut names = store.namespaces_with_history()?;
+        names.retain(|name| self.workspace.namespace.as_ref().is_none_or(|wanted| wanted == name));
+        Ok(names)
     }
 
     /// The objects of the cluster. A user who may not list all gets those of the listed namespace.
