@@ -279,6 +279,40 @@ fn an_export_leaves_the_name_of_a_hand_written_policy() {
     assert_eq!(names(&run_ok(&desk, "export namespace/desk")), names(&exported));
 }
 
+#[test]
+fn the_native_form_does_not_replace_a_hand_written_policy() {
+    let desk = protected();
+    let renamed = desk.read("own.yaml").replacen("name: db", "name: deployment-api-egress", 1);
+    desk.write("state/own.yaml", renamed);
+    assert_refused(&desk, "export --form native", "1 failed check (name)");
+}
+
+#[test]
+fn an_export_stops_while_the_boundary_of_an_application_keeps_its_workload_open() {
+    let desk = desk();
+    desk.write("state/boundary.yaml", desk.run_ok("derive -f app.yaml --enforcer calico"));
+    learn(&desk, "flows.csv");
+    run_ok(&desk, "promote deployment-db-ingress -n desk");
+    run_ok(&desk, "promote deployment-db-ingress -n desk --protect --accept unseen");
+
+    assert_refused(&desk, "export", "application-desk-ingress keeps these workloads open");
+    assert!(run_ok(&desk, "export --accept open").contains("app: db"));
+}
+
+#[rstest]
+fn a_misspelt_field_keeps_no_other_policy_in_force(#[values("", "--suspend")] flag: &str) {
+    let desk = protected();
+    let misspelt = desk.read(DATABASE_POLICY).replacen("- from:", "- form:", 1);
+    desk.write(DATABASE_POLICY, &misspelt);
+
+    let run = desk.run(&format!("demote namespace/desk --dir p {flag}"));
+
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("deployment-db-ingress still protects"), "{run}");
+    assert_eq!(desk.read(DATABASE_POLICY), misspelt);
+    assert!(is_allowed(&desk, "--from sales/crm --to api:8080"));
+}
+
 #[rstest]
 fn a_misspelt_field_stops(
     #[values("export", "export --form wnp", "promote namespace/desk --protect --dry-run")]
@@ -301,6 +335,16 @@ fn a_lost_policy_file_stops(
         fs::remove_file(desk.path(DATABASE_POLICY)).unwrap();
     }
     assert_refused(&desk, command, "deployment-db-ingress");
+}
+
+#[test]
+fn a_lost_namespace_stops_the_export() {
+    let desk = protected();
+    run_ok(&desk, "export --output-dir out");
+    fs::remove_dir_all(desk.path("p/desk")).unwrap();
+
+    assert_refused(&desk, "export --output-dir out", "files are empty or gone");
+    run_ok(&desk, "export -n sales");
 }
 
 #[test]

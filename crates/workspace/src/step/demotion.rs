@@ -8,7 +8,9 @@ use netenf_objects::Index;
 use netenf_proposals::advice;
 use netenf_proposals::lifecycle::{DemotionTarget, Resource, Stored};
 use netenf_proposals::protection::Scope;
-use netenf_workflow::{self as workflow, Level, StoreView as _, Target};
+use netenf_workflow::{
+    self as workflow, Level, NamespacePlan, Plan, StoreView as _, Target, UserMessage,
+};
 
 use super::targets::Outcomes;
 use crate::error::CommandError;
@@ -17,9 +19,11 @@ use crate::session::Session;
 /// Demotes the policies of each target. One that is in monitor mode as wanted gets an empty plan.
 pub fn demote(session: &Session, targets: &[Target<'_>], to: DemotionTarget) -> Outcomes {
     session.accept_older_agent();
-    let groups: Vec<_> = targets.iter().map(|target| target.stored(session)).collect();
-    let plans = targets.iter().zip(workflow::demote(session, &groups, to));
-    plans.map(|(target, plan)| (target.namespace.to_owned(), plan.map(Into::into))).collect()
+    let (groups, left_out): (Vec<_>, Vec<_>) =
+        targets.iter().map(|target| writable(session, *target)).unzip();
+    let plans = workflow::demote(session, &groups, to).into_iter().zip(left_out);
+    let outcomes = plans.map(|(plan, left_out)| Ok(outcome(plan?, left_out)));
+    targets.iter().map(|target| target.namespace.to_owned()).zip(outcomes).collect()
 }
 
 /// Stops enforcing the policies of each target, and changes no spec. Without `objects`, it takes those
@@ -33,8 +37,9 @@ pub fn suspend(session: &Session, targets: &[Target<'_>], objects: Option<&Index
     });
 
     let outcomes = targets.iter().map(|target| {
-        let plan = workflow::suspend(session, &target.stored(session), index);
-        (target.namespace.to_owned(), plan.map(Into::into).map_err(Into::into))
+        let (selected, left_out) = writable(session, *target);
+        let plan = workflow::suspend(session, &selected, index).map_err(Into::into);
+        (target.namespace.to_owned(), plan.map(|plan| outcome(plan, left_out)))
     });
     outcomes.collect()
 }
@@ -70,6 +75,36 @@ pub fn report_side_effects(
         }
         Err(error) => report_unchecked(session, &error),
     }
+}
+
+/// The objects of `target` that can be written, and an error for each other policy. Writing a policy
+/// would lose its misspelt fields, which must not keep the other policies in force.
+fn writable<'a>(session: &'a Session, target: Target<'_>) -> (Vec<&'a Stored>, Vec<UserMessage>) {
+    let selected = target.stored(session);
+    let (intact, misspelt): (Vec<&Stored>, Vec<&Stored>) = selected.iter().partition(|stored| {
+        !is_in_force(&stored.object) || stored.unknown_fields_in_spec().next().is_none()
+    });
+    // The store explains why it cannot change the only policies.
+    if !intact.iter().any(|stored| is_in_force(&stored.object)) {
+        return (selected, Vec::new());
+    }
+
+    let errors = misspelt.iter().map(|stored| {
+        let fields = stored.unknown_fields.join(", ");
+        let text = format!(
+            "{} still protects, since it has unknown fields: {fields}",
+            stored.object.key()
+        );
+        Level::Error
+            .message(text)
+            .with_hint(format!("correct {}, and repeat the command", stored.location))
+    });
+    (intact, errors.collect())
+}
+
+fn outcome(mut plan: Plan, left_out: Vec<UserMessage>) -> NamespacePlan {
+    plan.follow_ups.extend(left_out);
+    plan.into()
 }
 
 fn report_unchecked(session: &Session, error: &CommandError) {

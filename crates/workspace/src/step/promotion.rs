@@ -55,7 +55,7 @@ pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, Comm
     let revert_after = trial(session, step.request.revert_after);
     let request = PromoteRequest { revert_after, ..step.request.clone() };
 
-    plan_each(session, step, |targets, traffic| {
+    let outcomes = plan_each(session, step, |targets, traffic| {
         if let Some(release) = &traffic.release {
             let outcome = workflow::prepare_release(session, &request, traffic, release);
             return Outcomes::from([(release.namespace.clone(), outcome.map_err(Into::into))]);
@@ -72,8 +72,9 @@ pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, Comm
         if step.only_checks {
             outcomes.values_mut().flatten().for_each(keep_modes);
         }
-        step.targets.hold_back(outcomes)
-    })
+        outcomes
+    })?;
+    Ok(step.targets.hold_back(outcomes))
 }
 
 /// Ends the suspension of each target, unless one of its connections is undecided or one of its checks
