@@ -94,13 +94,15 @@ impl Recording {
         index: Index,
         stored: &[netenf_store::Stored],
         notes: &mut Vec<String>,
+        unread: &mut Vec<String>,
     ) -> Result<(Index, Vec<netenf_learn::proposal::ObservedEndpoint>), CommandError> {
         let mut denied_ends = Vec::new();
         let (recording, index) =
             (Self { input: input.clone(), ..Self::default() }, Arc::new(index));
         if recording.is_given() {
-            let ReadRecording { mut learner, summary, recorded, times, .. } =
+            let ReadRecording { mut learner, summary, recorded, times, inputs } =
                 recording.learn(None, &index, Ok)?;
+            unread.extend(inputs.iter().filter_map(RecordedInput::describe_problem));
             learner.close_connections();
             let mut learned = learner.result();
             state.denied_by_others.extend(all_denials(

@@ -145,7 +145,7 @@ impl Inventory {
                     session.as_ref().map(Session::state).transpose()?.unwrap_or_default();
                 let stored = session.as_ref().map_or(&[][..], |session| &session.listing().objects);
                 let (index, ends) =
-                    Recording::add_to(flows, &mut state, index, stored, &mut notes)?;
+                    Recording::add_to(flows, &mut state, index, stored, &mut notes, &mut unread)?;
                 denied_ends = ends;
                 notes.extend(cluster.map(|_| {
                     "left out: the traffic that the agent saw, which --input-file replaces"

@@ -198,3 +198,15 @@ fn a_command_that_uses_the_cluster_takes_its_flags(#[case] line: &str) {
 
     assert!(run.stderr.contains("cannot read the kubeconfig missing"), "{run}");
 }
+
+#[test]
+fn unreadable_flows_fail_an_audit_that_judges() {
+    let desk = desk();
+    let audit = "audit --cluster-state state --input-file flows.csv --fail-on high";
+    desk.run_ok(audit);
+
+    desk.write("flows.csv", desk.read("flows.csv") + &UNREADABLE.repeat(50));
+    let run = desk.run(audit);
+    assert_eq!(run.code, 3, "{run}");
+    assert!(run.stdout.contains("flows.csv: 50 lines"), "{run}");
+}
