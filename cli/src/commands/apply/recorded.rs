@@ -2,6 +2,7 @@
 
 use netenf_api::{Backend, GROUP, Mode, VERSION, WorkloadNetworkPolicy};
 use netenf_derive::{Derivation, backend};
+use netenf_objects::object::parse_object;
 use netenf_store::Resource;
 use netenf_workflow::PromoteRequest;
 use netenf_workspace::Session;
@@ -30,13 +31,24 @@ pub(super) fn find_blocked(
     } else {
         written.to_vec()
     };
-    let objects: Vec<Resource> = documents.into_iter().filter_map(to_policy).collect();
     let mut traffic = session.expected_traffic(&StateArgs::default())?;
+    let mut objects = Vec::new();
+    for document in documents {
+        // The exceptions of a boundary may be policies of the network plugin.
+        match to_policy(document.clone()) {
+            Some(policy) => objects.push(policy),
+            None => {
+                let kind = document["kind"].as_str().unwrap_or_default().to_owned();
+                traffic.index.apply(parse_object(&kind, document).map_err(CommandError::failed)?);
+            }
+        }
+    }
     // The manifests replace what these workloads declare now, and have checks of their own.
     traffic.declared.clear();
     traffic.unchecked.clear();
 
-    let (policies, request) = (Vec::from_iter(&objects), PromoteRequest::default());
+    let policies = Vec::from_iter(&objects);
+    let request = PromoteRequest::default();
     let outcomes =
         netenf_workflow::check_before_force(&session, &[], &policies, &request, &traffic);
     let calls = refusal::merge(outcomes.values()).undecided.into_iter();
