@@ -236,6 +236,10 @@ impl reconcile::Surroundings for Cached<'_> {
         Some(self.cache.outline(&key)?.mode_in_force())
     }
 
+    fn policy(&self, name: &str) -> Option<WorkloadNetworkPolicy> {
+        self.cache.policy(&ObjectKey::new(&self.stored.key.namespace, name))
+    }
+
     fn has_application_policy(&self) -> bool {
         self.cache.has_application_policy(&self.stored.key.namespace)
     }
@@ -271,10 +275,8 @@ impl reconcile::Surroundings for Cached<'_> {
     }
 
     fn clear_violations(self, policy: &WorkloadNetworkPolicy) -> Vec<Step> {
-        let namespace = &self.stored.key.namespace;
-        let names = reconcile::names_of_successors(policy).into_iter();
-        let successors: Vec<_> =
-            names.filter_map(|name| self.cache.policy(&ObjectKey::new(namespace, name))).collect();
+        let names = reconcile::names_of_successors(policy);
+        let successors: Vec<_> = names.iter().filter_map(|name| self.policy(name)).collect();
         let successes = Arc::clone(&self.cache.successes);
 
         // The index is not locked together with the cache.

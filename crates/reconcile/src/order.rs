@@ -5,7 +5,9 @@ use std::net::IpAddr;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, Time};
 use netenf_api::metadata::DECISIONS_ANNOTATION;
-use netenf_api::{Direction, Mode, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal};
+use netenf_api::{
+    Direction, Mode, Violation, WorkloadNetworkPolicy, WorkloadNetworkPolicyProposal,
+};
 use netenf_proposals::boundary;
 use netenf_proposals::lifecycle::Resource;
 
@@ -15,6 +17,7 @@ use crate::decisions::reconcile_decisions;
 use crate::hook_copy::reconcile_hook_copy;
 use crate::proposal::{ProposalState, reconcile_proposal};
 use crate::resolved_violation::has_violations;
+use crate::resolved_violation::{is_before_own_rule, name_of_own_policy};
 use crate::revert::{end_of_overlap, reconcile_revert};
 use crate::stale::reconcile_api_server;
 
@@ -42,6 +45,9 @@ pub trait Surroundings {
 
     /// The mode in force of another policy of the namespace.
     fn mode_of(&self, name: &str) -> Option<Mode>;
+
+    /// Another policy of the namespace.
+    fn policy(&self, name: &str) -> Option<WorkloadNetworkPolicy>;
 
     /// Whether the namespace has the NetworkPolicy of an application, which `derive` writes.
     fn has_application_policy(&self) -> bool {
@@ -112,7 +118,13 @@ fn plan_annotated(objects: NamedObjects<'_>, surroundings: &impl Surroundings) -
     let mut steps = policy.map_or_default(|policy| {
         let start_of_blocking =
             || if has_boundary(surroundings) { end_of_overlap(policy, now) } else { now.0 };
-        reconcile_revert(policy, now, start_of_blocking)
+        // The rule for a drop of a boundary or a default-deny is in another policy.
+        let is_before_rule = |violation: &Violation| {
+            let name = name_of_own_policy(policy, violation);
+            let own = name.and_then(|name| surroundings.policy(&name));
+            is_before_own_rule(policy, own.iter(), violation)
+        };
+        reconcile_revert(policy, now, start_of_blocking, is_before_rule)
     });
     if steps.is_empty() {
         let proposal = proposal.filter(|proposal| has_decisions(&proposal.metadata));

@@ -156,7 +156,11 @@ pub(super) fn is_before_own_rule<'a>(
     own.into_iter().chain([policy]).any(|policy| is_before_its_rule(policy, violation))
 }
 
-fn name_of_own_policy(policy: &WorkloadNetworkPolicy, violation: &Violation) -> Option<String> {
+/// The name of the policy that `allow` creates for a violation of `policy`.
+pub(super) fn name_of_own_policy(
+    policy: &WorkloadNetworkPolicy,
+    violation: &Violation,
+) -> Option<String> {
     let workload = workload_of(violation_subject(violation))?;
     Some(match Boundary::of(policy) {
         Some(_) => boundary::exception_name(&workload, violation.direction),

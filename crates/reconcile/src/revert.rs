@@ -7,7 +7,7 @@ use netenf_api::metadata::{
     REVERT_AFTER_ANNOTATION, REVERT_AT_ANNOTATION, SUSPENDED_ANNOTATION, TRIAL_ANNOTATION,
     TRIAL_STARTED_ANNOTATION, is_of_boundary,
 };
-use netenf_api::{ConditionReason, ConditionType, Mode, WorkloadNetworkPolicy};
+use netenf_api::{ConditionReason, ConditionType, Mode, Violation, WorkloadNetworkPolicy};
 use netenf_objects::time::parse_duration;
 use netenf_proposals::lifecycle::{
     Resource, delivered_by, note_revert, restore_pruned, set_time_limit,
@@ -19,7 +19,7 @@ use crate::{ManagedObject, Step};
 
 /// Whether a trial of the policy has to begin or end now.
 pub fn is_trial_due(policy: &WorkloadNetworkPolicy, now: &Time) -> bool {
-    !reconcile_revert(policy, now, || now.0).is_empty()
+    !reconcile_revert(policy, now, || now.0, |_| false).is_empty()
 }
 
 /// When a policy in protect mode begins to block, if a boundary admits the connections of its pods.
@@ -50,6 +50,7 @@ pub(crate) fn reconcile_revert(
     policy: &WorkloadNetworkPolicy,
     now: &Time,
     start_of_blocking: impl Fn() -> Timestamp,
+    is_before_rule: impl Fn(&Violation) -> bool,
 ) -> Vec<Step> {
     let annotation = |name: &str| policy.metadata.annotations.as_ref()?.get(name);
     let (after, at) = (annotation(REVERT_AFTER_ANNOTATION), annotation(REVERT_AT_ANNOTATION));
@@ -85,7 +86,7 @@ pub(crate) fn reconcile_revert(
         (_, _, None) => Vec::new(),
         (Mode::Protect, _, Some(at)) => match at.parse::<Timestamp>() {
             Ok(deadline) if now.0 < deadline => {
-                unexpected_denials(policy).map_or_default(|cause| revert(&cause))
+                unexpected_denials(policy, is_before_rule).map_or_default(|cause| revert(&cause))
             }
             Ok(_) => revert(&format!("protect mode was not confirmed by {at}")),
             Err(_) => revert(&format!("{at:?} is not a time")),
@@ -93,12 +94,16 @@ pub(crate) fn reconcile_revert(
     }
 }
 
-/// Describes the unexpected denials under the current spec. Those of an earlier trial do not count.
-fn unexpected_denials(policy: &WorkloadNetworkPolicy) -> Option<String> {
+/// Describes the unexpected denials under the current spec. Those of an earlier trial do not count,
+/// nor those from before the network had their rule.
+fn unexpected_denials(
+    policy: &WorkloadNetworkPolicy,
+    is_before_rule: impl Fn(&Violation) -> bool,
+) -> Option<String> {
     let (since, status) = (policy.in_force_since()?, policy.status.as_ref()?);
-    describe_unexpected_denials(
-        status.violations.iter().filter(|violation| violation.last_seen >= since),
-    )
+    describe_unexpected_denials(status.violations.iter().filter(|violation| {
+        violation.is_unexpected() && violation.last_seen >= since && !is_before_rule(violation)
+    }))
 }
 
 fn set_deadline(mut policy: Resource, deadline: Option<Timestamp>) -> Step {

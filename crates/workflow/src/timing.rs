@@ -12,6 +12,7 @@ use netenf_api::{
 };
 use netenf_learn::proposal::{LearningResult, Peer};
 use netenf_objects::time::api_time;
+use netenf_proposals::boundary::Boundary;
 use netenf_proposals::connection::{ConnectionKey, End, is_hidden, is_meant_to_pass};
 use netenf_proposals::lifecycle::Resource;
 use netenf_proposals::lifecycle::delivered_by;
@@ -89,18 +90,29 @@ pub(crate) fn date_new_rules(
 pub fn is_before_its_rule(policy: &WorkloadNetworkPolicy, violation: &Violation) -> bool {
     // The time comes from a client, which must not hide later drops by it.
     let limit = policy.in_force_since().and_then(|since| since.0.checked_add(LOADING_TIME).ok());
-    // A rule from Git has no time of its own, so any rule of a new spec may still be loading.
-    if violation.is_unexpected()
-        && limit >= Some(violation.last_seen.0)
-        && delivered_by(&policy.metadata).is_some()
-    {
+    // A rule from Git has no time of its own, so any rule of a new spec may still be loading. Nor has
+    // the rule of a boundary for a scraper or an ingress controller.
+    let is_undated = || {
+        let peer = violation_peer(violation).namespace.as_ref();
+        let is_from_outside =
+            peer.is_some_and(|name| Some(name) != policy.metadata.namespace.as_ref());
+        let has_evidence = rules(policy).iter().any(|rule| is_for(rule, violation));
+        delivered_by(&policy.metadata).is_some()
+            || (Boundary::of(policy).is_some() && is_from_outside && !has_evidence)
+    };
+    if violation.is_unexpected() && limit >= Some(violation.last_seen.0) && is_undated() {
         return true;
     }
+
+    // A rule of monitor mode counts at once, but the network may still have the rules from before a demotion.
+    let is_loading = violation.is_unexpected() && limit.is_some();
+    let delay = if is_loading { LOADING_TIME } else { SignedDuration::ZERO };
+    let is_later = |time: &Time| violation.last_seen.0.duration_since(time.0) <= delay;
     violation.reason != ViolationReason::DeniedByPolicy
         && limit.is_none_or(|limit| violation.last_seen.0 <= limit)
-        && rules(policy).iter().any(|rule| {
-            rule.effective_at.as_ref() >= Some(&violation.last_seen) && is_for(rule, violation)
-        })
+        && rules(policy)
+            .iter()
+            .any(|rule| rule.effective_at.as_ref().is_some_and(is_later) && is_for(rule, violation))
 }
 
 impl Successes {

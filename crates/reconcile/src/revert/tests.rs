@@ -37,7 +37,7 @@ fn the_trial_of_a_manifest_changes_nothing_that_the_manifest_has(
         object.set_annotation(&format!("{GROUP}/{name}"), Some(value.to_owned()));
     }
     if let Some(Step::Replace(ManagedObject::CustomResource(written))) =
-        reconcile_revert(object.as_policy().unwrap(), &now(), || now().0).first()
+        reconcile_revert(object.as_policy().unwrap(), &now(), || now().0, |_| false).first()
     {
         object = written.clone();
     }
@@ -49,7 +49,7 @@ fn the_trial_of_a_manifest_changes_nothing_that_the_manifest_has(
         .map(|(name, _)| &name[GROUP.len() + 1..])
         .collect();
     assert_eq!((&*names.join(" "), object.mode()), (after, Some(Mode::Protect)));
-    assert_eq!(reconcile_revert(object.as_policy().unwrap(), &now(), || now().0), []);
+    assert_eq!(reconcile_revert(object.as_policy().unwrap(), &now(), || now().0, |_| false), []);
 }
 
 #[rstest]
@@ -70,7 +70,7 @@ fn protect_mode_ends_at_its_deadline(
     #[case] written: Option<&str>,
     #[case] event_count: usize,
 ) {
-    let steps = reconcile_revert(&policy(stored), &now(), || now().0).into_iter();
+    let steps = reconcile_revert(&policy(stored), &now(), || now().0, |_| false).into_iter();
     let (events, writes): (Vec<_>, Vec<_>) = steps.partition(|it| matches!(it, Step::Event(_)));
     let write = |text| {
         let mut policy = Resource::from(policy(text));
@@ -102,7 +102,10 @@ fn only_an_unexpected_denial_ends_a_trial(
     });
     policy.status = serde_json::from_value(status).unwrap();
     let expected: &[&str] = if is_reverted { &["replace policy", "Warning Reverted"] } else { &[] };
-    assert_eq!(sample::described(&reconcile_revert(&policy, &now(), || now().0)), expected);
+    assert_eq!(
+        sample::described(&reconcile_revert(&policy, &now(), || now().0, |_| false)),
+        expected
+    );
 }
 
 #[rstest]

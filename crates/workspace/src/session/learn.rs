@@ -9,6 +9,7 @@ use netenf_analysis::monitor::MonitoredPolicy;
 use netenf_analysis::preflight::RecordedTime;
 use netenf_analysis::unused::FlowTimes;
 use netenf_analysis::violation_list::denials_by_others;
+use netenf_api::metadata::is_of_workload;
 use netenf_api::{Mode, Violation};
 use netenf_learn::name::policy_name;
 use netenf_learn::proposal::{LearningResult, Proposal};
@@ -224,7 +225,8 @@ impl Session {
         for (key, proposal) in flows.proposals {
             let violations = flows.violations.remove(&key).unwrap_or_default();
             let proposal = proposal.as_deref();
-            if proposal.is_none() && violations.is_empty() {
+            // A shared policy has no proposal, and a call that works may still clear one of its denials.
+            if proposal.is_none() && violations.is_empty() && is_of_workload(&key.name) {
                 continue;
             }
             let Some(stored) = changes.get(&key)? else { continue };

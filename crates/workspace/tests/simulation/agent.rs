@@ -173,6 +173,10 @@ impl Surroundings for Cache<'_> {
         self.store.named(name)[1]?.mode_in_force()
     }
 
+    fn policy(&self, name: &str) -> Option<WorkloadNetworkPolicy> {
+        self.store.named(name)[1]?.as_policy().cloned()
+    }
+
     /// [`Agent::write`] does that, so that a life decides when it happens.
     fn plan_learned(&mut self) -> Option<(Vec<Step>, ())> {
         None
@@ -235,8 +239,7 @@ impl Surroundings for Cache<'_> {
 
     fn clear_violations(self, policy: &WorkloadNetworkPolicy) -> Vec<Step> {
         let names = reconcile::names_of_successors(policy);
-        let successors = names.iter().filter_map(|name| self.store.named(name)[1]?.as_policy());
-        let successors: Vec<_> = successors.cloned().collect();
+        let successors: Vec<_> = names.iter().filter_map(|name| self.policy(name)).collect();
         let state =
             ViolationState { policy, successors: &successors, successes: &self.agent.successes };
         reconcile::clear_allowed_violations(state, self.index)
