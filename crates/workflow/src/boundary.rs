@@ -237,11 +237,9 @@ impl<'a> Draft<'a> {
     pub(crate) fn add_rules(&mut self, store: &impl StoreView, wanted: impl Fn(&Resource) -> bool) {
         let namespace = self.boundary.key().namespace;
         let is_source = |object: &&Resource| {
-            let is_replaced =
-                object.as_proposal().is_some() && store.find(&object.key().counterpart()).is_some();
             object.backend() == self.boundary.backend()
                 && !is_member(object)
-                && !is_replaced
+                && !store.is_replaced(object)
                 && wanted(object)
         };
         let sources: Vec<_> = store.objects_in(&namespace).filter(is_source).collect();

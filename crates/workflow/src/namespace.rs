@@ -103,7 +103,7 @@ pub struct NamespacePlan {
 
 impl NamespacePlan {
     /// Whether a connection is undecided at either end, or a check fails.
-    pub fn would_block(&self) -> bool {
+    fn would_block(&self) -> bool {
         !self.undecided.is_empty()
             || !self.waiting.is_empty()
             || self.plan.failed_checks().next().is_some()
@@ -187,7 +187,7 @@ fn objects_for<'a>(store: &'a impl StoreView, namespace: &str, scopes: Scopes) -
         let object = &stored.object;
         !is_default_deny(object)
             && !object.is_ignored()
-            && !is_replaced(store, object)
+            && !store.is_replaced(object)
             && scopes.includes(object)
     };
     store.stored_in(namespace).iter().filter(is_selected).collect()
@@ -217,11 +217,6 @@ fn selected_workloads<'a>(
     Ok(selected)
 }
 
-/// An interrupted promotion leaves its proposal until the agent removes it.
-fn is_replaced(store: &impl StoreView, object: &Resource) -> bool {
-    object.as_proposal().is_some() && store.find(&object.key().counterpart()).is_some()
-}
-
 /// `objects`, and if a boundary is among them, all others of its namespace. A boundary learns nothing,
 /// so only these show what was watched.
 fn with_workloads<'a>(store: &'a impl StoreView, objects: &[&'a Resource]) -> Vec<&'a Resource> {
@@ -248,8 +243,21 @@ fn is_among<S: StoreView>(
         keys.extend(closing.iter().map(|stored| stored.object.key()));
         boundaries.extend(DIRECTIONS.map(|direction| boundary::key(target.namespace, direction)));
     }
+
+    // A boundary gets no rule for a dropped call, and does not list it, since it was not its drop.
+    let bounded = objects.iter().filter(|object| {
+        target.is_whole() && object.mode() != Some(Mode::Protect) && boundary::is_member(object)
+    });
+    let directions: BTreeSet<_> = bounded.map(|member| member.direction()).collect();
+    let former = store
+        .objects_in(target.namespace)
+        .filter(|object| directions.contains(&object.direction()));
+    let former: BTreeSet<_> = former.map(Resource::key).collect();
+
     move |entry| {
+        let crosses = entry.item.peer.namespace.as_ref() != Some(&entry.object.namespace);
         keys.contains(&entry.object)
+            || (entry.was_dropped && crosses && former.contains(&entry.object))
             || keys.contains(&entry.object.counterpart())
             || (entry.was_dropped && boundaries.contains(&entry.object))
     }

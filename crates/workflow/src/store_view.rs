@@ -97,6 +97,12 @@ pub trait StoreView {
         true
     }
 
+    /// Whether it is a proposal that has a policy. An interrupted promotion leaves its proposal until
+    /// the agent removes it.
+    fn is_replaced(&self, object: &Resource) -> bool {
+        object.as_proposal().is_some() && self.find(&object.key().counterpart()).is_some()
+    }
+
     /// The proposals and policies of a namespace.
     fn objects_in<'a>(&'a self, namespace: &str) -> impl Iterator<Item = &'a Resource> + Clone {
         self.stored_in(namespace).iter().map(|stored| &stored.object)

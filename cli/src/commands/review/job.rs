@@ -105,7 +105,10 @@ fn execute(
             planned.plan.warnings.push(Level::Error.message(text));
         }
         let mut plan = planned.plan;
-        outcome.failed_checks.extend(plan.failed_checks().map(|(_, check)| check.name));
+        // Accepting a check does not help while a connection is undecided.
+        if planned.undecided.is_empty() {
+            outcome.failed_checks.extend(plan.failed_checks().map(|(_, check)| check.name));
+        }
         outcome.objects.extend(plan.objects().cloned());
         outcome.widened.clone_from(&plan.widened);
         for (key, checks) in plan.checks.iter().filter(|(_, checks)| !checks.is_empty()) {

@@ -8,7 +8,8 @@ use crate::report::{Check, Severity};
 use crate::rule::is_for_dns;
 
 pub(super) fn check(audit: &mut Audit<'_>) {
-    let (cluster, traffic) = (audit.cluster, audit.traffic);
+    let cluster = audit.cluster;
+    let traffic = audit.traffic;
     if !cluster.input.lists_undeclared || traffic.window.is_some() {
         return;
     }

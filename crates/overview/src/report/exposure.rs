@@ -55,7 +55,8 @@ impl Overview {
                     weakened.partition(|new| new.posture(direction) == Posture::Unknown);
 
                 if !unknown.is_empty() {
-                    let (side, names) = (direction.name(), names(&unknown));
+                    let side = direction.name();
+                    let names = names(&unknown);
                     self.unread.push(format!("whether the {side} of {names} stays protected"));
                 }
                 if !open.is_empty() {

@@ -205,6 +205,6 @@ fn unknown_source() -> Check {
 }
 
 fn no_flows() -> Check {
-    let message = "no flow of the namespace was recorded, so its silence shows nothing";
+    let message = "no flow of the namespace was recorded";
     Check::failed(CheckName::Source, message, "learn its flows")
 }

@@ -121,7 +121,8 @@ fn check_closed_ports(
 ) -> Option<Check> {
     let mut of_new_workloads = policies.to_vec();
     of_new_workloads.retain(|policy| {
-        workload_of(&subject(policy)).is_some_and(|workload| release.is_new(&workload))
+        policy.mode() == Some(Mode::Protect)
+            && workload_of(&subject(policy)).is_some_and(|workload| release.is_new(&workload))
     });
     let allow = allow_between("CLIENT", "SERVER", "PORT").with(["-f", "MANIFESTS"]);
     let allow = allow.in_namespace(&release.namespace);

@@ -1,5 +1,7 @@
 //! Ends the suspension of policies, after the preflight of those that block again.
 
+use std::collections::BTreeMap;
+
 use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
@@ -36,16 +38,21 @@ pub fn resume<S: StoreView>(
         Group::as_they_are(*target, &Vec::from_iter(blocking))
     });
     let groups: Vec<_> = groups.collect();
-    let is_checked: Vec<_> = groups.iter().map(|group| !group.policies.is_empty()).collect();
-    let (_, outcomes) = preflight::run(store, request, traffic, &groups);
+    let (_, checked) = preflight::run(store, request, traffic, &groups);
+    let is_blocking: Vec<_> = groups.iter().map(|group| !group.policies.is_empty()).collect();
 
-    let outcomes = outcomes.into_iter().zip(is_checked).zip(changes);
-    let outcomes = outcomes.map(|((outcome, is_checked), changes)| match outcome {
-        _ if !is_checked => NamespacePlan::from(changes),
-        refused if refused.is_refused() => refused,
-        ready => NamespacePlan::from(Plan { checks: ready.plan.checks, ..changes }),
-    });
-    Ok(targets.iter().map(|target| target.namespace.to_owned()).zip(outcomes.map(Ok)).collect())
+    let mut outcomes = BTreeMap::new();
+    for (position, (outcome, changes)) in checked.into_iter().zip(changes).enumerate() {
+        let outcome = if !is_blocking[position] {
+            NamespacePlan::from(changes)
+        } else if outcome.is_refused() {
+            outcome
+        } else {
+            NamespacePlan::from(Plan { checks: outcome.plan.checks, ..changes })
+        };
+        outcomes.insert(targets[position].namespace.to_owned(), Ok(outcome));
+    }
+    Ok(outcomes)
 }
 
 fn changes(selected: &[&Stored]) -> Plan {

@@ -35,19 +35,18 @@ pub(super) fn remove_rules<S: StoreView>(
     let first_end = &restored.stored.object;
     let removed = added_rules(first_end, Some(&restored.object), first_end);
 
-    for Stored { object: other, .. } in store.objects() {
+    for other in other_ends(store, first_end, selected) {
         let key = other.key();
         let to_other: Vec<_> =
             removed.iter().copied().filter(|rule| selects(rule, other)).collect();
-        if to_other.is_empty()
-            || other.direction() == first_end.direction()
-            || selected.iter().any(|stored| stored.object.key() == key)
-        {
+        if to_other.is_empty() {
             continue;
         }
         if !store.may_change(&key.namespace) {
-            let text = format!("you may not change the {key}, so it keeps its rules");
-            plan.follow_ups.push(Level::Error.message(text));
+            if to_other.iter().any(|rule| has_counterpart(other, first_end, rule)) {
+                let text = format!("you may not change the {key}, so it keeps its rules");
+                plan.follow_ups.push(Level::Note.message(text));
+            }
             continue;
         }
 
@@ -77,18 +76,17 @@ pub(super) fn restore_rules<S: StoreView>(
     let first_end = &restored.object;
     let regained = added_rules(first_end, Some(&restored.stored.object), first_end);
 
-    for Stored { object: other, .. } in store.objects() {
+    for other in other_ends(store, first_end, selected) {
         let key = other.key();
         let to_other: Vec<_> = regained.iter().filter(|rule| reaches(rule, other)).collect();
-        if to_other.is_empty()
-            || other.direction() == first_end.direction()
-            || selected.iter().any(|stored| stored.object.key() == key)
-        {
+        if to_other.is_empty() {
             continue;
         }
         if !store.may_change(&key.namespace) {
-            let text = format!("you may not change the {key}, so it may still lack its rules");
-            plan.follow_ups.push(Level::Error.message(text));
+            if !to_other.iter().all(|rule| has_counterpart(other, first_end, rule)) {
+                let text = format!("you may not change the {key}, which lacks the matching rules");
+                plan.follow_ups.push(Level::Error.message(text));
+            }
             continue;
         }
 
@@ -99,12 +97,8 @@ pub(super) fn restore_rules<S: StoreView>(
             }
 
             let mut pruned = added_rules(&before.object, Some(&step.object), &before.object);
-            pruned.retain(|rule| {
-                let has_port = |first: &&&RuleEvidence| {
-                    (first.protocol, first.port) == (rule.protocol, rule.port)
-                };
-                reaches(rule, first_end) && to_other.iter().any(has_port)
-            });
+            pruned
+                .retain(|rule| to_other.iter().any(|first| is_counterpart(rule, first_end, first)));
             let current = changes.get(store, &key).unwrap_or(other);
             let undone = lifecycle::with_pruned_rules(current, pruned.into_iter().cloned())?;
             if !undone.has_same_spec(current) {
@@ -147,6 +141,19 @@ pub(super) fn remove_copies<S: StoreView>(
         }
     }
     Ok(())
+}
+
+/// The objects for the other direction than that of `first_end`, except those that are `selected`.
+fn other_ends<'a>(
+    store: &'a impl StoreView,
+    first_end: &Resource,
+    selected: &[&Stored],
+) -> impl Iterator<Item = &'a Resource> {
+    let objects = store.objects().iter().map(|stored| &stored.object);
+    objects.filter(|other| {
+        other.direction() != first_end.direction()
+            && selected.iter().all(|stored| stored.object.key() != other.key())
+    })
 }
 
 /// The revisions of the `allow` commands that `restored` undoes, each after the one before it.
@@ -225,6 +232,16 @@ fn added_rules<'a>(
         MatchedEvidence::None => Vec::new(),
     });
     evidence.collect()
+}
+
+/// Whether `other` has the counterpart of the rule `first` of `first_end`.
+fn has_counterpart(other: &Resource, first_end: &Resource, first: &RuleEvidence) -> bool {
+    other.evidence().iter().any(|rule| is_counterpart(rule, first_end, first))
+}
+
+/// Whether `rule` is for the pods of `first_end`, on the port of its rule `first`.
+fn is_counterpart(rule: &RuleEvidence, first_end: &Resource, first: &RuleEvidence) -> bool {
+    (first.protocol, first.port) == (rule.protocol, rule.port) && reaches(rule, first_end)
 }
 
 /// Whether the rule's peer is among the pods of `object`, or includes them.

@@ -153,7 +153,7 @@ impl Connection {
     }
 
     /// Whether this proposal or policy denies it.
-    pub fn is_denied_by(&self, object: &ResourceKey) -> bool {
+    pub(crate) fn is_denied_by(&self, object: &ResourceKey) -> bool {
         self.entries().any(|entry| {
             (&entry.object.namespace, &entry.object.name) == (&object.namespace, &object.name)
         })

@@ -37,6 +37,11 @@ impl Table {
             let was_denied = denied.is_some();
 
             let Some(row) = self.rows.get_mut(key) else { continue };
+            // What is blocked stays so for the successor. A question would let `allow` open it unnoticed.
+            if was_denied && !still_works && row.count() == 0 && row.origin.is_none() {
+                self.rows.remove(key);
+                continue;
+            }
             if was_denied && !(still_works && is_blocked(row)) {
                 continue;
             }

@@ -81,7 +81,7 @@ impl Session {
     }
 
     /// Fails if a manifest protects, and the cluster does not have that version of it.
-    pub fn require_applied(&self) -> Result<(), CommandError> {
+    pub(crate) fn require_applied(&self) -> Result<(), CommandError> {
         let Some(Manifests { folder, running, .. }) = &self.manifests else { return Ok(()) };
         let waiting = self.objects().iter().map(|stored| &stored.object).find(|object| {
             self.namespace().is_none_or(|name| name == object.key().namespace)
