@@ -30,6 +30,7 @@ mod closed;
 mod command;
 mod folder;
 mod force;
+mod prune;
 mod release;
 mod scope;
 
@@ -77,6 +78,8 @@ pub(crate) enum Event {
     Narrow(&'static str),
     /// The person protects some workloads, before the namespace as a whole.
     ProtectPart(Part),
+    /// The person removes the unused rules, and takes that back.
+    Prune,
 }
 
 pub(crate) struct Life {
@@ -104,17 +107,17 @@ pub(crate) struct Life {
     has_protected: bool,
     /// Whether only some of its workloads have been protected so far.
     is_partial: bool,
+    /// How many calls `prune` has cut for a while.
+    pub(crate) pruned_calls: usize,
 }
 
 impl Life {
-    pub(crate) fn run(setup: Setup, events: &[Event]) {
+    pub(crate) fn run(setup: Setup, events: &[Event]) -> Self {
         let mut life = Self::new(setup);
         for event in [Event::Call(WEB_TO_DB), Event::Wait(10)].iter().chain(events) {
             life.apply(*event);
         }
-        life.follow_until(|life| {
-            life.is_protected() && !life.policies().any(lifecycle::has_time_limit)
-        });
+        life.follow_until(Self::is_confirmed);
         life.wait(scope::OVERLAP);
         let calls = CALLS.iter().chain(&life.person.known);
         for call in calls.filter(|call| setup.plugin.covers(**call) && life.is_in_scope(**call)) {
@@ -130,6 +133,7 @@ impl Life {
                 "no more than was said: {call:?} is open"
             );
         }
+        life
     }
 
     fn new(setup: Setup) -> Self {
@@ -157,6 +161,7 @@ impl Life {
             chosen: None,
             has_protected: false,
             is_partial: false,
+            pruned_calls: 0,
         }
     }
 
@@ -186,6 +191,7 @@ impl Life {
             Event::Choose(scope, direction) => self.choose(scope, direction),
             Event::Narrow(name) => self.narrow(name),
             Event::ProtectPart(part) => self.protect_part(part),
+            Event::Prune => self.prune(),
             Event::Open(name, opening) => self.open(name, opening),
             Event::Deploy(release, extent) => self.deploy(release, extent),
             Event::Install => self.start_pod("db2"),
@@ -335,6 +341,15 @@ impl Life {
             self.learn_last_recording();
         }
 
+        // Otherwise the boundary may go first, and end its overlap with the narrower policies early.
+        let direction = [Direction::Egress, Direction::Ingress].into_iter();
+        if direction
+            .filter(|side| self.scope(*side) == Scope::Workload)
+            .any(|side| self.has_boundary_in_force(side))
+        {
+            self.wait(scope::OVERLAP);
+        }
+
         let before = self.store.objects.clone();
         let command = self.command();
         let plan = step(&command);
@@ -345,6 +360,11 @@ impl Life {
         for (key, object) in before {
             let after = &self.store.objects[&key];
             assert!(after.body() == object.body(), "the way back works: rules have changed");
+        }
+
+        // A folder takes a drop under a policy in monitor mode for the drop of another policy.
+        if self.setup.is_folder {
+            self.store.now += self.setup.loading_time;
         }
     }
 
@@ -445,6 +465,15 @@ impl Life {
         let scopes = self.scopes();
         let planned = self.policies().filter(|policy| scopes.includes(policy));
         !self.is_partial && planned.filter_map(Resource::mode).min() == Some(Mode::Protect)
+    }
+
+    fn is_confirmed(&self) -> bool {
+        self.is_protected() && !self.policies().any(lifecycle::has_time_limit)
+    }
+
+    /// The calls that netenf knows of, and that the network allows.
+    fn working_calls(&self) -> Vec<Call> {
+        self.seen.iter().copied().filter(|call| !self.is_denied(*call)).collect()
     }
 
     /// Whether the network denies the call, once it has loaded all policies.

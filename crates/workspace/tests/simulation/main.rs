@@ -11,7 +11,7 @@ use rstest::rstest;
 
 use crate::life::Event::{
     Call, Choose, Demote, Deploy, Evaluate, Follow, Install, MoveServer, Narrow, Open, Protect,
-    ProtectPart, Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
+    ProtectPart, Prune, Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
 };
 use crate::life::Extent::{Partial, Whole};
 use crate::life::{Event, Extent, Life, Opening, Part, Release};
@@ -85,6 +85,7 @@ fn event() -> impl Strategy<Value = Event> {
         3 => Just(MoveServer),
         2 => Just(Demote),
         2 => Just(Suspend),
+        2 => Just(Prune),
         4 => (prop::sample::select(&DEPLOYMENTS[..]), prop::sample::select(&OPENINGS[..]))
             .prop_map(|(name, opening)| Open(name, opening)),
         8 => (prop::sample::select(&RELEASES[..]), prop::sample::select(&EXTENTS[..])).prop_map(|(release, extent)| Deploy(release, extent)),
@@ -154,6 +155,12 @@ fn the_guarantees_hold_from_one_scope_to_the_other(
 }
 
 #[rstest]
+fn the_guarantees_hold_while_pruning(#[values(CILIUM, CALICO, ISTIO, FOLDER)] setup: Setup) {
+    let life = Life::run(setup, &[Call(WEB_TO_RECORDS), Wait(10), Prune]);
+    assert_eq!(life.pruned_calls, 1);
+}
+
+#[rstest]
 #[case::a_stranger_has_tried(&[Call(STRANGER_TO_QUEUE), Wait(10)])]
 #[case::a_stranger_is_acknowledged(&[Call(STRANGER_TO_QUEUE), Wait(10), Follow])]
 #[case::a_neighbor_of_an_allowed_client_is_acknowledged(&[Call(INGRESS_TO_WEB), Wait(10), Follow, Wait(10), Call(INGRESS_TO_WEB), Call(STRANGER_BESIDE_INGRESS), Wait(10), Follow])]
@@ -198,6 +205,17 @@ fn the_guarantees_hold_while_tightening_if(
 #[case::a_drop_arrives_after_the_way_back(CILIUM, &[BOUNDARY, Protect, Follow, Choose(Workload, None), Open("web", Opening::Demote), Call(MIGRATION), Choose(Namespace, None), Choose(Workload, None)])]
 #[case::a_boundary_is_demoted_after_a_drop(FOLDER, &[BOUNDARY, Protect, Call(CALLS[8]), Wait(10), Demote, Choose(Workload, None)])]
 #[case::a_hidden_drop_is_learned_after_its_answer(Setup { is_folder: true, ..CALICO }, &[Protect, Call(WEB_TO_DIRECTORY), Wait(10), Call(WEB_TO_DIRECTORY), Follow, Wait(10)])]
+#[case::a_job_runs_after_a_hook(CILIUM, &[Deploy(RELEASES[0], Whole), Open("db", Opening::Demote), Wait(200), Call(BACKUP_TO_OUTSIDE)])]
+#[case::an_unwanted_client_is_renamed(CILIUM, &[Follow, Call(CALLS[9]), Deploy(RELEASES[5], Whole)])]
+#[case::a_server_is_renamed_after_a_drop(CILIUM, &[Protect, Call(WEB_TO_RECORDS), Deploy(RELEASES[4], Whole)])]
+#[case::a_job_runs_on_the_way_back(Setup { loading_time: 14, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Protect, Choose(Namespace, None), Open("web", Opening::Demote), Call(MIGRATION), Choose(Workload, None)])]
+#[case::a_rule_of_a_second_trial_is_loaded_late(Setup { loading_time: 38, ..CILIUM }, &[BOUNDARY, Choose(Namespace, Some(Egress)), Prune, Demote, Call(WEB_TO_OUTSIDE), Protect, Call(WEB_TO_OUTSIDE)])]
+#[case::a_release_comes_while_tightening(ISTIO, &[BOUNDARY, Prune, Choose(Workload, None), Deploy(Release::Component, Whole)])]
+#[case::a_call_is_dropped_just_after_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, Some(Egress)), Protect, Demote, Call(CROSSING_CALLS[1]), Choose(Namespace, None)])]
+#[case::a_tightening_is_demoted_at_once(CILIUM, &[BOUNDARY, Prune, Choose(Workload, None), Protect, Demote])]
+#[case::an_ingress_controller_is_admitted_late(Setup { loading_time: 20, ..CILIUM }, &[BOUNDARY, Protect, Wait(30), Call(INGRESS_TO_WEB), Wait(1), Follow, Call(INGRESS_TO_WEB)])]
+#[case::a_folder_admits_an_ingress_controller_late(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Protect, Call(INGRESS_TO_WEB), Choose(Namespace, Some(Egress)), Follow, Call(INGRESS_TO_WEB)])]
+#[case::a_boundary_follows_a_drop_and_a_demotion(CILIUM, &[Protect, Call(CROSSING_CALLS[1]), Wait(10), Demote, Choose(Namespace, None)])]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

@@ -74,14 +74,21 @@ impl Person {
     }
 
     /// The call of a row whose advice is to make it again. A network that is slow to load the rules of
-    /// another scope causes such a row. One that is slow to load the person's answer must not.
-    pub(crate) fn call_to_repeat(&self, connection: &Connection) -> Option<Call> {
+    /// another scope causes such a row. One that is slow to load the person's answer must not, except
+    /// for `undated`, whose rule has no time.
+    pub(crate) fn call_to_repeat(
+        &self,
+        connection: &Connection,
+        undated: Option<Call>,
+    ) -> Option<Call> {
         if !connection.opening().scope().contains("a call that works") {
             return None;
         }
 
         let mut calls = self.known.iter().copied();
-        calls.find(|call| stands_for(connection, *call) && !self.has_answered(*call))
+        calls.find(|call| {
+            stands_for(connection, *call) && (!self.has_answered(*call) || Some(*call) == undated)
+        })
     }
 
     pub(crate) fn has_answered(&self, call: Call) -> bool {

@@ -10,7 +10,7 @@ use netenf_workspace::{Location, Reporter, Session, Workspace};
 
 use super::Life;
 use crate::cluster::Snapshot;
-use crate::world::{NAMESPACE, time};
+use crate::world::{INGRESS_TO_WEB, NAMESPACE, time};
 
 /// The namespace as a whole.
 pub(super) const WHOLE: Target<'static> = Target::whole(NAMESPACE);
@@ -83,7 +83,9 @@ impl Life {
 
     /// Lets the person answer a question, which may be about the manifests in `objects`.
     pub(super) fn answer(&mut self, connection: &Connection, objects: &StateArgs) {
-        if let Some(call) = self.person.call_to_repeat(connection) {
+        // A folder does not store when its boundary has admitted an ingress controller.
+        let undated = self.setup.is_folder.then_some(INGRESS_TO_WEB);
+        if let Some(call) = self.person.call_to_repeat(connection, undated) {
             self.wait(self.setup.loading_time);
             self.call(call);
             return self.wait(1);

@@ -95,8 +95,7 @@ impl Life {
             );
         }
 
-        let working: Vec<_> =
-            self.seen.iter().copied().filter(|call| !self.is_denied(*call)).collect();
+        let working = self.working_calls();
         self.follow_advice(command, outcome);
         if !is_ready {
             return false;

@@ -85,11 +85,14 @@ impl Life {
         }
 
         self.follow_until(|life| life.has_protected);
-        let working: Vec<_> =
-            self.seen.iter().copied().filter(|call| !self.is_denied(*call)).collect();
+        let working = self.working_calls();
         let mut calls = release.new_calls();
         calls.extend(working.iter().filter_map(|call| self.renamed(*call, release)));
         self.person.known.extend(&calls);
+        // A dropped call that the person allows now has a successor too.
+        let undecided = self.seen.iter().filter(|call| call.is_needed && !self.has_blocked(**call));
+        let undecided: Vec<_> = undecided.filter_map(|call| self.renamed(*call, release)).collect();
+        self.person.known.extend(undecided);
         let inherited = self.learned.iter().filter_map(|call| self.renamed(*call, release));
         self.learned.extend(inherited.collect::<Vec<_>>());
 
@@ -120,6 +123,13 @@ impl Life {
         let (_, first) = self.check(manifests, Vec::new());
         for connection in &first.undecided {
             self.answer(connection, manifests);
+        }
+        // The successor of a call is asked about once that call is allowed.
+        if matches!(release, Release::Rename(..) | Release::Account) {
+            let successors = self.check(manifests, Vec::new()).1.undecided;
+            for connection in &successors {
+                self.answer(connection, manifests);
+            }
         }
 
         let is_unknown = release == Release::UnknownResource;

@@ -44,8 +44,7 @@ impl Life {
         };
 
         let before = self.verdicts_across();
-        let working: Vec<_> = self.seen.iter().filter(|call| !self.is_denied(**call)).collect();
-        let working: Vec<Call> = working.into_iter().copied().collect();
+        let working = self.working_calls();
         let chosen = DIRECTIONS.map(|own| {
             let earlier = self.chosen.map(|_| self.scope(own));
             match (direction, earlier) {
