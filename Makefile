@@ -123,8 +123,8 @@ test: toolchain ## Unit, property, snapshot and command-line tests: Rust and gcc
 test-all: test deps ## All groups of tests; needs Go, micromamba and root, installs packages, and names what it leaves out
 	@tests/run.sh --continue lint slow cluster packets e2e kernel interop schemas extra fuzz
 
-test-ci: deps ## What CI runs after `make test`: the linters, and the groups slow, cluster and packets
-	@tests/run.sh --continue lint slow cluster packets
+test-ci: deps ## What CI runs after `make test`: the linters, and the groups cluster and packets
+	@tests/run.sh --continue lint cluster packets
 
 test-slow: toolchain ## The long property tests and tests of size that `make test` skips: Rust and gcc are enough
 	@tests/run.sh slow

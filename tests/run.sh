@@ -197,6 +197,7 @@ beside_nodes() {
 with_api_servers() {
   has cluster || return 0
   run_tests '/cluster$' '' --test-threads=8
+  if has slow; then run_tests '/cluster$' slow --test-threads=4 --ignored --exact; fi
 }
 
 # The two largest suites at once are no faster on two cores, and miss their time limits.

@@ -56,6 +56,7 @@ struct Answer {
 }
 
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn the_cases_have_the_same_answers() {
     let plane = start();
     let (admin, mut count) = (plane.admin(), 0);

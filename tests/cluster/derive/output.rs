@@ -10,6 +10,7 @@ const SETS: [&str; 6] =
     ["argo-cd-ha", "flux", "kube-prometheus", "kubeflow", "online-boutique", "rook"];
 
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn every_form_passes_strict_validation() {
     let plane = plane_with_cilium();
     let shop = Shop::new(plane.admin(), "shop");

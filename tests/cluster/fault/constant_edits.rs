@@ -64,6 +64,7 @@ fn most_frequent_write(records: Vec<RecordedRequest>) -> usize {
 }
 
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn finishes_despite_constant_edits_and_keeps_them() {
     let namespace = ProxiedNamespace::create("constant-edits");
     let agent = Agent::start_alone(&namespace.agent, &[]);

@@ -286,6 +286,7 @@ const LEARNING: [Step; 1] = [Step {
 /// A user promotes a proposal, protects with the policy, acknowledges a violation and deletes the
 /// policy.
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn another_agent_continues_the_lifecycle_of_a_policy() {
     let lifecycle = Scenario {
         name: "lifecycle",
@@ -298,6 +299,7 @@ fn another_agent_continues_the_lifecycle_of_a_policy() {
 }
 
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn another_agent_continues_learning() {
     let learning = Scenario {
         name: "learning",

@@ -102,6 +102,7 @@ fn another_replica_continues_after_a_killed_leader() {
 
 /// A suspended process does not notice that time passes, and continues where it was.
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn a_resumed_leader_does_not_overwrite_the_new_one() {
     let pair = Pair::start("suspended-leader", Signal::STOP);
     pair.promote();

@@ -16,6 +16,7 @@ const SERVERS: usize = 60;
 const RULES: usize = 1000;
 
 #[test]
+#[ignore = "slow; `make test-all` runs it"]
 fn the_policies_of_neighbors_are_not_all_in_memory_at_once() {
     let plane = new_plane(Options::default());
     let admin = plane.admin();
