@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
+use k8s_openapi::jiff::Timestamp;
 use netenf_testkit::control_plane::{Client, Loan};
 use netenf_testkit::goldmane::{Goldmane, WINDOW_SECONDS, Window, window_start};
 use netenf_testkit::hubble::{Hubble, Options};
@@ -74,6 +75,10 @@ fn hubble_flows(cluster: &Cluster, file: &Path) {
     let mut lines = parse(&fs::read_to_string(file).unwrap());
     // Only Relay produces states of nodes, and a node reports losses with its own name and time.
     lines.retain(|line| line.get("flow").is_some());
+    // Out of order, an attempt looks unanswered if the agent writes just before its answer arrives.
+    lines.sort_by_key(|line| {
+        line["flow"]["time"].as_str().map(|time| time.parse::<Timestamp>().unwrap())
+    });
     let hubble = Hubble::start(&Options::default()).unwrap();
     hubble.node(0).send(&lines).unwrap();
     let expected = cluster.learn_file(&lines, "kubernetes");
