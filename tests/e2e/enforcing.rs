@@ -175,6 +175,15 @@ impl User {
         self.0.admin().kubectl(&words.split(' ').collect::<Vec<_>>())
     }
 
+    /// Waits until at least `count` connections are undecided, and keeps all of them blocked.
+    pub(crate) fn block_undecided(&self, count: usize) {
+        let rows = || run(&mut self.plugin("violations -A --no-headers")).unwrap().lines().count();
+        wait("the blocked calls are listed", || rows() >= count);
+        if rows() > 0 {
+            run(&mut self.plugin("ack --all -A --yes --reason unwanted")).unwrap();
+        }
+    }
+
     pub(crate) fn plugin(&self, words: &str) -> Command {
         let mut command = self.0.command(workspace_program("kubectl-netenf"));
         command.args(words.split(' '));

@@ -70,6 +70,7 @@ fn a_name_stays_allowed_when_it_moves_and_another_one_is_denied() {
 pub(crate) fn fail_a_trial(user: &User, client: &str, address: &str) {
     let (policy, target) = (format!("deployment-{client}-egress"), format!("{address}:8099"));
     run(&mut user.plugin(&format!("demote {policy}"))).unwrap();
+    user.block_undecided(0);
     user.kubectl(&format!("delete pod --selector=app={client}")).unwrap();
     user.0.await_workloads("default").unwrap();
     let violations = Background::start(user.plugin("violations --watch"));

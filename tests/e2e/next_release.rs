@@ -68,6 +68,11 @@ fn ship_releases(enforcer: Enforcer, flags: &str) {
         with_manifests(user, values, answer, 0);
         run(&mut helm(user, &format!("upgrade wiki wiki --wait --set={values}"))).unwrap();
         assert_only_needed_calls_work(user, web, values);
+        // The check also fails for the calls of the strangers.
+        wait("they are decided", || {
+            user.block_undecided(0);
+            run(&mut user.plugin("violations -n wiki --exit-code")).is_ok()
+        });
         assert_eq!(
             with_manifests(user, values, PREPARE, 0),
             "namespace/wiki needs nothing new for the release\n"
@@ -78,7 +83,7 @@ fn ship_releases(enforcer: Enforcer, flags: &str) {
     assert_only_needed_calls_work(user, "web", RELEASES[1].0);
     // Cilium may drop the first packets of a pod with new labels.
     if enforcer == Enforcer::None {
-        let rows = run(&mut user.plugin("violations -n wiki --no-headers")).unwrap();
+        let rows = run(&mut user.plugin("violations -n wiki --no-headers --acknowledged")).unwrap();
         let is_expected = |row: &str| STRANGERS.iter().any(|name| row.contains(name));
         assert!(!rows.is_empty() && rows.lines().all(is_expected), "{rows}");
     }

@@ -62,8 +62,9 @@ fn the_chart_runs_the_whole_loop_with_the_provider_node() {
         command.args(words.split(' '));
         Background::start(command)
     };
-    plugin(&format!("confirm {POLICY} -n provider"))
-        .expect("blocked connections are not seen on node-1");
+    let accepted = "--accept window,new-rules,restart,unseen";
+    plugin(&format!("promote {POLICY} --protect --dry-run {accepted} -n provider"))
+        .ends(1, &["blocked connections are not seen on node-1"]);
     assert!(!plugin("violations").ends(0, &[]).contains("not seen"));
     Agent::leader().signal("KILL");
     assert!(shop.connects("web", "db:8088"));

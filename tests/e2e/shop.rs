@@ -84,7 +84,8 @@ fn protect_the_shop(enforcer: Enforcer, flags: &str) {
     let mut transcript = Transcript { user: &user, text: String::new(), lines: 0 };
     transcript.run(&format!("install --image={} {flags} --set={INTERVALS}", agent::NAME), 0);
     await_learned(&user, &["nodeport/shop/web", "external/", "worker", "-> shop/deployment/cache"]);
-    let protect = monitor(&mut transcript);
+    // The job runs for the first time in protect mode.
+    let protect = format!("{} --accept unseen", monitor(&mut transcript));
     let sessions = sessions(&user);
     let confirm = thread::scope(|scope| {
         // Flows from before each answer arrive after it.

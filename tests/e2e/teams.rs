@@ -55,6 +55,7 @@ fn a_new_component_and_a_new_label_need_one_answer_each() {
         json!([{"name": "PAYMENTS_URL", "value": "http://payments.team-b:8080"}]);
     team_a.release(&search, &team_b, "apply");
     assert_calls(user);
+    user.block_undecided(3);
 
     team_b.release(&server("payments", "payments-api"), &team_a, "replace --force");
     assert_calls(user);

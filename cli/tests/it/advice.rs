@@ -96,17 +96,30 @@ fn follow_diff(environment: &Environment, network: &str) {
 /// Adds the rules that the preflight advises, and returns its failures.
 fn follow_preflight(environment: &Environment) -> Vec<String> {
     let run = environment.run(
-        "promote --all -n shop --protect --accept monitor,restart,clients,unknown,unseen --dry-run -o json --cluster-state state.gz --dir policies",
+        "promote --all -n shop --protect --accept monitor,restart,unknown,unseen --dry-run -o json --cluster-state state.gz --dir policies",
     );
     let output: Value = run.stdout.parse().unwrap_or_default();
     assert!(output["items"][0]["preflight"][0].is_object(), "{run}");
+    // A rule for a name without a known address counts only if `allow` has made it.
+    let for_names = output["connections"].as_array().unwrap().iter().filter_map(|row| {
+        let command = row["allow"].as_str()?.strip_prefix("kubectl netenf ")?;
+        let is_for_name = row["server"].as_str()?.starts_with("external/");
+        (is_for_name && command.contains("NETWORK")).then(|| command.replace("NETWORK", NETWORK))
+    });
+    for command in for_names {
+        environment.run_ok(&command);
+    }
+
     let mut failures = Vec::new();
     for item in output["items"].as_array().unwrap() {
         let checks = item["preflight"].as_array().unwrap().iter();
         for check in checks.filter(|check| {
             check["result"] == "fail" && check["item"] != "window" && check["item"] != "quiet"
         }) {
-            failures.push(format!("{}: {check}", item["name"]));
+            // This person changes only policies, and no Service.
+            if !check["details"].to_string().contains("set externalTrafficPolicy") {
+                failures.push(format!("{}: {check}", item["name"]));
+            }
             for step in check["hint"].as_str().unwrap().replace("NETWORK", NETWORK).split("; ") {
                 add_rules(environment, item["name"].as_str().unwrap(), step);
             }

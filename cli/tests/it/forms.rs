@@ -120,7 +120,9 @@ fn reported_policies_have_at_most_half_the_lines() {
         "learn --input-file replay/flows.jsonl --cluster-state replay/state.yaml --dir teams",
     );
 
-    for command in ["export --dir ledger", "export --dir teams --assume-protect"] {
+    environment.block_undecided("--all -A --dir teams");
+    let assumed = "export --dir teams --assume-protect --accept window,new-rules,restart,declared";
+    for command in ["export --dir ledger", assumed] {
         let [native, compact] = count_lines(&environment, command);
         assert!(compact > 0 && compact * 2 <= native, "{command}: {compact} of {native} lines");
     }

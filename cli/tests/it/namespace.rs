@@ -487,13 +487,13 @@ fn a_terminal_is_asked_before_a_namespace_becomes_proposals() {
     let before = environment.files("policies");
     let Some(tmux) = Tmux::start(160, 50) else { return };
     tmux.install(Path::new(env!("CARGO_BIN_EXE_kubectl-netenf")));
-    let demote = "demote namespace/shop --dir policies";
+    let demote = "demote namespace/shop --to proposal --dir policies";
     tmux.run(&format!("cd {} && netenf {demote}", environment.path(".").display()));
-    tmux.await_text("turn policies back into 10 proposals? [y/N]");
+    tmux.await_text("turn policies back into 12 proposals? [y/N]");
     tmux.enter("n");
     tmux.await_text("nothing was changed");
     assert_eq!(environment.files("policies"), before);
-    assert!(environment.run_ok(demote).contains("10 policies demoted (proposal)"));
+    assert!(environment.run_ok(demote).contains("12 policies demoted (proposal)"));
 }
 
 #[test]

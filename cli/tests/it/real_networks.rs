@@ -156,15 +156,17 @@ fn a_hidden_address_is_not_verified(#[case] address: &str, #[case] expected: &[&
 
 #[test]
 #[ignore = "slow; `make test-slow` runs it"]
-fn after_all_advice_only_the_unseen_pool_fails() {
+fn after_all_advice_only_the_unseen_pools_are_undecided() {
     let environment = learn("cilium");
     let diff = environment.run("diff -A --dir policies").stdout;
     for arguments in advice(&diff) {
         // One rule may cover several items.
         environment.run(&format!("allow {arguments} -A --dir policies"));
     }
-    let protect = format!("{PROTECT} --all -n shop");
-    assert_output(&environment, &protect, &["shop: 1 undecided connection", "queue 6379/TCP"]);
+    let protect = format!("{PROTECT} --all -n shop --accept restart");
+    let expected =
+        ["shop: 2 undecided connections hint:", "queue 6379/TCP", "stream.example.test 9000/TCP"];
+    assert_output(&environment, &protect, &expected);
 }
 
 #[test]

@@ -275,7 +275,7 @@ fn the_first_call_of_another_teams_service_is_a_question(#[case] address: &str) 
     let check = format!("promote namespace/shop --protect -f {}", file.path().display());
 
     let unknown = "not checked: you may not read the Services billing/ledger";
-    teams.shop().expect(&format!("{check} --dry-run"), 0, unknown);
+    teams.shop().expect(&format!("{check} --dry-run"), 1, unknown);
     assert!(!teams.neighbors_of("shop").contains("ledger"));
 
     teams.shop().expect(&check, 1, "shop/deployment/search -> billing/deployment/ledger 8080/TCP");

@@ -1,6 +1,6 @@
 //! The verbs that change objects, together with the agent.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::user::{PROTECT, User};
 use crate::kubectl::Kubectl;
@@ -41,7 +41,10 @@ fn relearn_and_promote_through_git(git: &Namespace<'_>, user: User<'_>) {
     // The proposal of db still records the connection to port 1.
     let protect = format!("{PROTECT} --revert-after 0 --output-dir {folder}");
     user.expect(&protect, 1, "git/deployment/db 1/TCP");
-    user.run("ack --from deployment/web --to deployment/db:1 --reason old");
+    let report = user.expect(&format!("{PROTECT} --dry-run -o json"), 1, "");
+    let report: Value = report.parse().unwrap();
+    let id = report["connections"][0]["id"].as_str().unwrap();
+    user.run(&format!("ack {id} --reason old"));
     user.run(&protect);
     git.kubectl.run(&format!("apply -R -f {folder}"));
     user.run("ignore --all --undo");
@@ -175,7 +178,7 @@ fn a_success_in_protect_mode_clears_a_denial_of_allowed_traffic() {
     Namespace::new(plane.admin(), "shop", (feed, agent)).learn("db:5432");
     let kubectl = Kubectl::new(plane.admin(), "shop");
     let is_degraded = || kubectl.get(POLICY).unwrap().to_string().contains("Degraded");
-    user.run(PROTECT);
+    user.run(&format!("{PROTECT} --revert-after 0"));
     kubectl.wait("the denial is reported", |_| {
         feed.deny("shop/web > shop/db:5432");
         is_degraded()

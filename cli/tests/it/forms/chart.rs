@@ -162,7 +162,8 @@ fn a_copy_keeps_the_annotation_for_node_agents() {
         let texts = objects.iter().filter_map(|object| object.pointer(path)?.as_str());
         texts.map(|text| serde_json::from_str(text).unwrap()).collect()
     };
-    let native = rules(documents(&environment.run_ok("export --form native --dir own")));
+    let native =
+        rules(documents(&environment.run_ok("export --form native --accept dns --dir own")));
     assert_eq!(rules(rendered(&environment, "")), [native[0].clone(), native[0].clone()]);
 }
 

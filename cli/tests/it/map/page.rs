@@ -76,7 +76,7 @@ fn explains_a_violation(browser: &mut Browser) {
             "shop/deployment/web",
             "egress monitored",
             "DNS and probes",
-            "promote namespace/shop --scope workload",
+            "promote namespace/shop --dir policies",
         ],
     );
     browser.click("footer label", "would be denied");

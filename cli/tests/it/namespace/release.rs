@@ -155,7 +155,7 @@ fn the_terminal_is_asked_although_the_manifests_come_through_a_pipe() {
     let Some(tmux) = Tmux::start(160, 50) else { return };
     tmux.install(Path::new(env!("CARGO_BIN_EXE_kubectl-netenf")));
     tmux.run(&format!(
-        "cd {} && cat next.yaml | netenf {PROTECT} -f -",
+        "cd {} && cat next.yaml | netenf {PROTECT} -f - --accept unseen",
         environment.path(".").display()
     ));
     for (question, answer) in [("(1/2) shop/deployment/search", "a"), ("(2/2) shop/job/seed", "b")]
@@ -163,7 +163,7 @@ fn the_terminal_is_asked_although_the_manifests_come_through_a_pipe() {
         tmux.await_text(question);
         tmux.enter(answer);
     }
-    tmux.await_text("namespace/shop is ready for the release");
+    tmux.await_text("exit 0");
     add_objects(&environment, &component());
     assert!(
         works(&environment, "deploy/search", "sts/db:5432")

@@ -258,9 +258,11 @@ fn the_pods_of_each_known_operator_get_policies() {
         let kind = object["kind"].as_str().unwrap().to_lowercase();
         let mut run = check(&environment, &[object]);
         assert!(!run.stderr.contains(NOTHING_NEW), "{kind}: {run}");
-        if run.code == 1 {
+        if run.stderr.contains("to allow all of them: ") {
             follow(&environment, &run, "to allow all of them: ");
-            // Of a range of ports, only the first is checked.
+        }
+        if run.code == 1 {
+            // Of a range of ports, only the first is checked. Some clients are no single workload.
             run = environment.run(&format!("{CHECK} --accept unknown"));
         }
         assert_eq!(run.code, 0, "{kind}: {run}");

@@ -232,7 +232,7 @@ pub(super) fn of_report(name: &str) -> Option<Environment> {
 /// Protects the namespace of a report, with every connection that is asked about.
 fn protect_report(environment: &Environment, namespace: &str, [flows, state]: [&str; 2]) {
     let promote = format!("promote namespace/{namespace} --scope workload --dir policies");
-    let protect = format!("{promote} --protect --accept window,new-rules,restart");
+    let protect = format!("{promote} --protect --accept window,new-rules,restart,secrets");
     environment
         .run_ok(&format!("learn --input-file {flows} --cluster-state {state} --dir policies"));
     environment.run_ok(&promote);
@@ -290,6 +290,8 @@ fn a_shared_image_suggests_no_connection() {
     protect_report(&environment, "flow", ["flows.jsonl", "state.yaml"]);
 
     let run = environment.run("promote namespace/flow --protect -f next.yaml --dir policies");
-    assert_eq!(run.code, 0, "{run}");
-    assert!(run.stderr.contains("flow/statefulset/triggerer 8794/TCP"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("- flow/statefulset/triggerer 8794/TCP"), "{run}");
+    environment
+        .run_ok("promote namespace/flow --protect -f next.yaml --dir policies --accept unseen");
 }

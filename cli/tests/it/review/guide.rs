@@ -7,8 +7,12 @@ use crate::environment::{Environment, NOW};
 
 #[test]
 #[ignore = "needs tmux; `make test-all` runs it"]
-fn a_namespace_goes_from_open_to_protected_as_by_its_commands() {
-    let [reviewed, typed] = [(); 2].map(|()| Environment::with_proposals());
+fn a_namespace_goes_from_monitored_to_protected_as_by_its_commands() {
+    let [reviewed, typed] = [(); 2].map(|()| Environment::new());
+    for environment in [&reviewed, &typed] {
+        environment.run_ok("learn --input-file flows.jsonl --cluster-state state.yaml --enforcer cilium --dir policies");
+        environment.run_ok("promote namespace/shop --scope workload --dir policies");
+    }
     let Some(tmux) = terminal(&reviewed, 80, 24) else { return };
     start(&tmux, &reviewed, "namespace/shop");
     let change = |key, text| {
@@ -19,8 +23,7 @@ fn a_namespace_goes_from_open_to_protected_as_by_its_commands() {
         typed.run_ok(&format!("{arguments} --dir policies"));
         tmux.press_until("y", text);
     };
-    tmux.await_text("shop: open");
-    change("p", "shop: ready, 3 undecided");
+    tmux.await_text("shop: ready, 3 undecided");
     tmux.press_until("p", "Decide on 3 connections first");
     tmux.press_until("n g", "> undecided");
     change("a", "2 undecided");
@@ -59,17 +62,20 @@ fn single_objects_are_decided_promoted_and_demoted() {
     tmux.press_until("y", "Promote to monitor: done");
     environment.run_ok("learn --input-file later.jsonl --cluster-state state.yaml --dir policies");
     tmux.press_until("3", "no rule");
+    tmux.press_until("2 p p", "not promoted: 1 undecided connection");
+    assert!(!tmux.screen().contains("checks to accept"), "{}", tmux.screen());
+    tmux.press("Escape");
+    tmux.press_until("3 a", "! widens");
+    tmux.press_until("n A migration Enter", "deployment-web-egress keeps cf3be91c9 blocked");
+    tmux.press_until("y", "Acknowledge: done");
     tmux.press_until("2 p p", "checks to accept");
-    tmux.enter("traffic");
+    tmux.enter("unknown");
     tmux.await_text("Type \"web\" to confirm");
     tmux.press_until("web Enter", "egress  protect");
     tmux.await_text("Promote to protect: done");
     tmux.press_until("z", "Confirm");
     tmux.press_until("y", "egress  monitor");
     tmux.await_text("Demote: done");
-    tmux.press_until("3 a", "! widens");
-    tmux.press_until("n A migration Enter", "deployment-web-egress keeps cf3be91c9 blocked");
-    tmux.press_until("y", "Acknowledge: done");
     let violations = environment.run_ok("violations --acknowledged -o json --dir policies");
     assert!(violations.contains("migration"), "{violations}");
 }

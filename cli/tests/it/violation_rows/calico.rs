@@ -20,11 +20,11 @@ fn each_connection_is_asked_once_and_the_release_leaves_no_question() {
     let Some(environment) = with_recordings() else { return };
     let run = |line: &str| -> Run { environment.run(&format!("{line} -n clinic --dir out")) };
     let run_ok = |line: &str| environment.run_ok(&format!("{line} -n clinic --dir out"));
-    let protect = "promote namespace/clinic --protect --accept window,new-rules,restart";
+    let protect = "promote namespace/clinic --protect --accept window,new-rules,restart,secrets";
     run_ok("learn --input-file learn.jsonl --cluster-state v1.json");
     run_ok("promote namespace/clinic --scope workload");
 
-    let asked = questions(&run(protect).stdout);
+    let asked = questions(&run(protect).stderr);
     let connections: Vec<_> = asked.iter().filter_map(|(_, text)| text.split(':').next()).collect();
     assert_eq!(
         connections,

@@ -13,8 +13,8 @@ use super::NOTHING_NEW;
 use crate::environment::Environment;
 
 /// No flow of these applications was recorded.
-const ACCEPT: &str =
-    "--accept window,new-rules,traffic,source,restart,declared,clients,dns,sidecar";
+const ACCEPT: &str = "--accept window,new-rules,traffic,source,restart,declared,clients,dns,sidecar,\
+    unseen,unknown,open,secrets,future-targets,blocked,host-network,policies";
 
 /// The kinds that show the namespaces of an application.
 const WORKLOADS: [&str; 3] = ["DaemonSet", "Deployment", "StatefulSet"];
