@@ -99,6 +99,8 @@ pub(crate) struct Life {
     dropped: BTreeSet<Call>,
     /// The calls that were made before their policies existed, which learning allows.
     learned: BTreeSet<Call>,
+    /// The calls inside the namespace that only the end in this direction has asked about.
+    asked_at_one_end: BTreeSet<(Call, Direction)>,
     /// Where [`WEB_TO_DIRECTORY`] goes now.
     directory: Call,
     /// The scopes that the person has chosen for egress and ingress.
@@ -157,6 +159,7 @@ impl Life {
             seen,
             dropped: BTreeSet::new(),
             learned: BTreeSet::new(),
+            asked_at_one_end: BTreeSet::new(),
             directory: WEB_TO_DIRECTORY,
             chosen: None,
             has_protected: false,
@@ -221,11 +224,8 @@ impl Life {
         if denial.is_some() {
             self.dropped.insert(call);
         }
-        if matches!((call.client, call.server), (Host::Pod(_), Host::Pod(_)))
-            && denial.is_none()
-            && self.is_learning(call)
-        {
-            self.learned.insert(call);
+        if matches!((call.client, call.server), (Host::Pod(_), Host::Pod(_))) && denial.is_none() {
+            self.learn(call);
         }
         self.person.known.insert(call);
         let flow = flow(self.setup.plugin, call, denial, now);

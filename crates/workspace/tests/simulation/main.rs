@@ -216,6 +216,8 @@ fn the_guarantees_hold_while_tightening_if(
 #[case::an_ingress_controller_is_admitted_late(Setup { loading_time: 20, ..CILIUM }, &[BOUNDARY, Protect, Wait(30), Call(INGRESS_TO_WEB), Wait(1), Follow, Call(INGRESS_TO_WEB)])]
 #[case::a_folder_admits_an_ingress_controller_late(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Protect, Call(INGRESS_TO_WEB), Choose(Namespace, Some(Egress)), Follow, Call(INGRESS_TO_WEB)])]
 #[case::a_boundary_follows_a_drop_and_a_demotion(CILIUM, &[Protect, Call(CROSSING_CALLS[1]), Wait(10), Demote, Choose(Namespace, None)])]
+#[case::a_hidden_client_returns_before_the_tightening(CALICO, &[BOUNDARY, Protect, Visitors(1), Prune, Choose(Workload, None)])]
+#[case::a_call_was_learned_at_the_end_that_stays_narrow(FOLDER, &[BOUNDARY, Choose(Namespace, Some(Egress)), Choose(Workload, Some(Ingress)), Call(CALLS[9]), Choose(Workload, None), Choose(Namespace, Some(Ingress))])]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

@@ -49,7 +49,12 @@ impl Store {
         }
         for change in batch.changes {
             match change {
-                Change::Create(object) | Change::Convert { object, .. } => self.create(object),
+                Change::Create(object) => self.create(object),
+                Change::Convert { mut object, .. } => {
+                    let proposal = &self.objects[&object.key().counterpart()];
+                    Decisions::between(proposal, &object).annotate(&mut object);
+                    self.create(object);
+                }
                 Change::Replace { mut object, .. } => {
                     Decisions::between(&self.objects[&object.key()], &object).annotate(&mut object);
                     self.replace(object);

@@ -57,6 +57,13 @@ impl Life {
             }
         });
         self.chosen = Some(chosen);
+
+        // A boundary asks about no call inside it, and the other end has learned that call.
+        let unasked =
+            self.asked_at_one_end.iter().filter(|(_, side)| self.scope(*side) == Scope::Namespace);
+        let unasked: Vec<_> = unasked.map(|(call, _)| *call).collect();
+        self.learned.extend(unasked);
+
         let goes_back = outcome.goes_back;
         self.write(command, outcome.plan);
 
@@ -150,10 +157,11 @@ impl Life {
                 .any(|own| own.mode() == Some(Mode::Protect) && !boundary::is_member(own))
     }
 
-    /// Whether an end in the namespace has no policy yet, and so learns the call.
-    pub(super) fn is_learning(&self, call: Call) -> bool {
+    /// Remembers the call if an end in the namespace has no policy yet, and so learns it.
+    pub(super) fn learn(&mut self, call: Call) {
         let is_inside = self.chosen.is_some() && is_member(call.client) && is_member(call.server);
-        let is_asked = |side| {
+        let is_asked = |side: &Direction| {
+            let side = *side;
             let Host::Pod(name) = subject(call, side) else { return false };
             let has_policy = self.policies().any(|policy| {
                 policy.direction() == Some(side)
@@ -161,7 +169,12 @@ impl Life {
             });
             has_policy && is_member(Host::Pod(name))
         };
-        !DIRECTIONS.into_iter().any(is_asked)
+
+        match DIRECTIONS.into_iter().filter(is_asked).collect::<Vec<_>>()[..] {
+            [] => drop(self.learned.insert(call)),
+            [side] if is_inside => drop(self.asked_at_one_end.insert((call, side))),
+            _ => {}
+        }
     }
 
     /// The namespace remembers its scopes, and a boundary lets its pods call each other.
