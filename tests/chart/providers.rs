@@ -1,5 +1,6 @@
 //! The commands of `docs/reference/helm.md` lead from an empty cluster to a protected workload.
 
+use k8s_openapi::jiff::{Timestamp, ToSpan as _};
 use netenf_testkit::binary::{peer_program, workspace_program};
 use netenf_testkit::goldmane::Goldmane;
 use netenf_testkit::guide::Shell;
@@ -159,7 +160,8 @@ fn the_three_commands_of_the_readme_finish_with_istio() {
         let _agent = Pod::agent(&cluster);
         let fluent_bit = FluentBit::create(&cluster);
 
-        fluent_bit.write_log("istio-system", &[shop::ztunnel_line(5432)]);
+        let times = [Timestamp::now() - 25.hours(), Timestamp::now()];
+        fluent_bit.write_log("istio-system", &times.map(|time| shop::ztunnel_line_at(5432, time)));
         wait("the agent accepts logs", || fluent_bit.flush().is_ok());
         cluster.kubectl("-n=shop wait --for=create wnpp/deployment-db-ingress --timeout=2m");
 

@@ -111,6 +111,11 @@ pub(crate) fn goldmane_flow() -> Value {
 
 /// A line in ztunnel's default format.
 pub(crate) fn ztunnel_line(port: u16) -> String {
+    ztunnel_line_at(port, Timestamp::now())
+}
+
+/// The same for a connection at another time.
+pub(crate) fn ztunnel_line_at(port: u16, time: Timestamp) -> String {
     let [source, destination] = [("src", "web"), ("dst", "db")].map(|(side, name)| {
         format!(
             "{side}.workload=\"{name}-7d9f8b6c5-x7k2p\" {side}.namespace=\"shop\" \
@@ -118,9 +123,8 @@ pub(crate) fn ztunnel_line(port: u16) -> String {
         )
     });
     format!(
-        "{:.6}\tinfo\taccess\tconnection complete\tsrc.addr=10.1.0.1:40000 {source} \
+        "{time:.6}\tinfo\taccess\tconnection complete\tsrc.addr=10.1.0.1:40000 {source} \
          dst.addr=10.1.0.2:15008 dst.hbone_addr=10.1.0.2:{port} {destination} \
-         direction=\"inbound\" bytes_sent=564 bytes_recv=156 duration=\"5ms\"",
-        Timestamp::now()
+         direction=\"inbound\" bytes_sent=564 bytes_recv=156 duration=\"5ms\""
     )
 }
