@@ -110,9 +110,14 @@ impl Agent {
         Self { child, health, metrics, addresses, warnings }
     }
 
-    /// The warnings and errors in the log after the start.
+    /// The warnings and errors in the log after the start, except those about a late answer for the
+    /// lease. On a busy machine, any test may get them.
     pub(crate) fn warnings(&self) -> Vec<String> {
-        self.warnings.lock().unwrap().clone()
+        let mut warnings = self.warnings.lock().unwrap().clone();
+        warnings.retain(|line| {
+            !(line.contains("renew the lease; retrying") && line.contains("did not answer in"))
+        });
+        warnings
     }
 
     /// Waits until the agent serves `what`, and returns the address.

@@ -1,5 +1,7 @@
 //! A trial is confirmed while its application is quiet, and not while its source has stopped.
 
+use std::thread;
+
 use netenf_testkit::tmux::Tmux;
 use opentelemetry_proto::tonic::collector::logs::v1::ExportLogsServiceRequest;
 use opentelemetry_proto::tonic::collector::logs::v1::logs_service_client::LogsServiceClient;
@@ -71,15 +73,23 @@ fn a_quiet_mesh_is_confirmed_only_while_its_shipper_runs() {
     let last_flow = with(scenario.flows.ztunnel(80), &json!({"time": time(-70)}));
     ship(&agent, &last_flow.to_string(), &[]);
     start_trial(&scenario);
-    let run_shipper = || {
+    let send_heartbeat = || ship(&agent, "", &[("netenf.heartbeat", "n1")]);
+    let confirm_with_shipper = |words: &str| {
         await_that("the heartbeat is reported", || {
-            ship(&agent, "", &[("netenf.heartbeat", "n1")]);
+            send_heartbeat();
             scenario.source()["hasHeartbeats"] == true
+        });
+        // On a busy machine, the command takes longer than one heartbeat lasts.
+        thread::scope(|scope| {
+            let command = scope.spawn(|| expect(&scenario, words, 0, "confirmed"));
+            await_that("the command ends", || {
+                send_heartbeat();
+                command.is_finished()
+            });
         });
     };
 
-    run_shipper();
-    expect(&scenario, CHECK, 0, "confirmed");
+    confirm_with_shipper(CHECK);
 
     await_that("the shipper is missed", || scenario.source()["hasHeartbeats"] == false);
     expect(&scenario, CONFIRM, 1, "the log shippers send no heartbeat");
@@ -91,8 +101,7 @@ fn a_quiet_mesh_is_confirmed_only_while_its_shipper_runs() {
         assert!(!screen.contains("Confirm (y)"), "{screen}");
     }
 
-    run_shipper();
-    expect(&scenario, CONFIRM, 0, "confirmed");
+    confirm_with_shipper(CONFIRM);
 }
 
 #[test]

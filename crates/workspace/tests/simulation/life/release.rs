@@ -91,8 +91,9 @@ impl Life {
         self.person.known.extend(&calls);
         // A dropped call that the person allows now has a successor too.
         let undecided = self.seen.iter().filter(|call| call.is_needed && !self.has_blocked(**call));
-        let undecided: Vec<_> = undecided.filter_map(|call| self.renamed(*call, release)).collect();
-        self.person.known.extend(undecided);
+        let mut unmade: Vec<_> =
+            undecided.filter_map(|call| self.renamed(*call, release)).collect();
+        unmade.retain(|call| self.person.known.insert(*call));
         let inherited = self.learned.iter().filter_map(|call| self.renamed(*call, release));
         self.learned.extend(inherited.collect::<Vec<_>>());
 
@@ -102,6 +103,10 @@ impl Life {
         if calls.iter().any(|call| self.needs_own_rule(*call)) || self.chosen.is_none() {
             self.prepare(release, &self.manifests(release, extent));
         }
+        // Without a question, nothing shows such a call to netenf.
+        unmade.retain(|call| !self.person.has_answered(*call));
+        self.person.known.retain(|call| !unmade.contains(call));
+
         assert_eq!(self.closes_later_pods(), scopes, "only a person changes a scope");
         let mut after = self.modes();
         after.retain(|key, _| modes.contains_key(key));
