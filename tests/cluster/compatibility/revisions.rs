@@ -47,7 +47,7 @@ fn time_limits_hold_and_revisions_can_be_restored(
     });
     assert_eq!(policy(WAITING)["spec"]["mode"], "protect");
     assert_eq!(deadline(WAITING), recorded_deadline);
-    Background::start(plugin(&format!("confirm {WAITING}"))).ends(0, &["confirmed"]);
+    Background::start(plugin(&format!("confirm {WAITING} --wait 0s"))).ends(0, &["confirmed"]);
     assert_eq!(deadline(WAITING), Value::Null);
 
     Background::start(plugin(&format!("rollback {WAITING}"))).ends(0, &[]);

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DistinguishedName, DnType,
-    ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose,
+    ExtendedKeyUsagePurpose, IsCa, KeyPair, KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
 };
 
 /// The files of a certificate and its key.
@@ -65,7 +65,7 @@ impl Authority {
         params.distinguished_name = Subject { user: name, group: None }.distinguished_name();
         params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::DigitalSignature];
-        let issuer = CertifiedIssuer::self_signed(params, KeyPair::generate()?)?;
+        let issuer = CertifiedIssuer::self_signed(params, generate_key()?)?;
         let certificate = folder.join(format!("{name}.crt"));
         write(&certificate, &issuer.pem())?;
         write(&certificate.with_extension("key"), &issuer.key().serialize_pem())?;
@@ -94,7 +94,7 @@ impl Authority {
     ) -> anyhow::Result<Pair> {
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![purpose];
-        let key = KeyPair::generate()?;
+        let key = generate_key()?;
         let pair = Pair::at(&self.folder, file);
         write(&pair.certificate, &params.signed_by(&key, &self.issuer)?.pem())?;
         write(&pair.key, &key.serialize_pem())?;
@@ -105,7 +105,7 @@ impl Authority {
 /// Creates the key that signs tokens of service accounts. The certificate file holds its public
 /// key.
 pub(crate) fn signing_pair(folder: &Path) -> anyhow::Result<Pair> {
-    let key = KeyPair::generate()?;
+    let key = generate_key()?;
     let pair = Pair {
         certificate: folder.join("service-account.pub"),
         key: folder.join("service-account.key"),
@@ -113,6 +113,12 @@ pub(crate) fn signing_pair(folder: &Path) -> anyhow::Result<Pair> {
     write(&pair.certificate, &key.public_key_pem())?;
     write(&pair.key, &key.serialize_pem())?;
     Ok(pair)
+}
+
+/// The API server verifies a client's certificate for each request. With the default curve, P-384,
+/// that takes a third of its CPU time.
+fn generate_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
 }
 
 /// Writes a file. Only the owner can open the folder, so the mode of the file does not matter.

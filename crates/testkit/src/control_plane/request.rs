@@ -153,7 +153,9 @@ fn resource_path(words: &str) -> Option<String> {
 /// The cryptography of the clients and of the proxy.
 #[expect(deprecated, reason = "the product uses ring too")]
 pub(super) fn provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    // Each request has a handshake of its own, and the default, P-384, is slow.
+    let kx_groups = vec![rustls::crypto::ring::kx_group::X25519];
+    Arc::new(CryptoProvider { kx_groups, ..rustls::crypto::ring::default_provider() })
 }
 
 #[cfg(test)]
