@@ -2,15 +2,17 @@
 //! it.
 //!
 //! The agent writes native policies that their `WorkloadNetworkPolicy` controls. Those of
-//! `kubectl netenf export` have a label. Earlier versions wrote no label, so their objects are
-//! recognized by the name that learning gives a policy, together with its direction.
+//! `kubectl netenf export` and `derive` have a label.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use netenf_api::GROUP;
-use netenf_api::metadata::{COMPANION_SUFFIX, EXPORTED_LABEL, MANAGED_LABEL, namespace_policy_of};
+use netenf_api::metadata::{
+    APPLICATION_LABEL, COMPANION_SUFFIX, DERIVED_LABEL, EXPORTED_LABEL, MANAGED_LABEL,
+    namespace_policy_of,
+};
 use netenf_policy::{Layer, Namespaces, Policy, PolicyObject};
 use serde::Deserialize as _;
 use serde_json::Value;
@@ -140,7 +142,12 @@ fn native_names<'a>(
 
 /// Whether a NetworkPolicy was written for the `WorkloadNetworkPolicy` of its name.
 pub(super) fn is_ours(metadata: &ObjectMeta, policy: &Policy) -> bool {
-    is_marked_as_ours(metadata) || has_learned_name(policy)
+    let has_label = |key| metadata.labels.as_ref().is_some_and(|labels| labels.contains_key(key));
+    // The boundary of an application and the derived default-deny belong to no workload.
+    let is_derived_for_workload = has_label(DERIVED_LABEL)
+        && !has_label(APPLICATION_LABEL)
+        && !policy.subject.pods.is_empty();
+    is_marked_as_ours(metadata) || is_derived_for_workload
 }
 
 /// Whether a native object was written for the `WorkloadNetworkPolicy` of its name.
@@ -167,21 +174,6 @@ pub(super) fn is_marked_as_ours(metadata: &ObjectMeta) -> bool {
             labels.contains_key(EXPORTED_LABEL)
                 || (labels.contains_key(MANAGED_LABEL) && controller(metadata).is_none())
         })
-}
-
-/// Whether the policy has a name as learning gives it, `KIND-NAME-DIRECTION`, and isolates only that
-/// direction of some pods. An export never selects all pods of a namespace.
-fn has_learned_name(policy: &Policy) -> bool {
-    let workload = match (&policy.ingress, &policy.egress) {
-        (Some(_), None) => policy.object.name.strip_suffix("-ingress"),
-        (None, Some(_)) => policy.object.name.strip_suffix("-egress"),
-        (Some(_), Some(_)) | (None, None) => None,
-    };
-    workload.and_then(|workload| workload.split_once('-')).is_some_and(|(kind, name)| {
-        !name.is_empty()
-            && !policy.subject.pods.is_empty()
-            && kind.bytes().all(|byte| byte.is_ascii_lowercase())
-    })
 }
 
 #[cfg(test)]

@@ -63,16 +63,15 @@ fn exported(name: &str, label: &str, selector: &str, types: &str) -> object::Obj
 }
 
 const WEB: &str = "matchLabels: {app: web}";
+const DERIVED: &str = "networkenforcer.kubewarden.io/derived: 'true'";
 
 /// Exported objects are the policies of the folder, which callers evaluate instead.
 #[rstest]
 #[case::by_its_label("web", "networkenforcer.kubewarden.io/exported: 'true'", WEB, "Ingress", true)]
-#[case::by_the_name_of_a_learned_policy("deployment-web-egress", "", WEB, "Egress", true)]
-#[case::ingress("statefulset-my-db-ingress", "", WEB, "Ingress", true)]
-#[case::of_all_pods("deployment-web-egress", "", "", "Egress", false)]
-#[case::of_the_other_direction("deployment-web-egress", "", WEB, "Ingress", false)]
-#[case::of_both_directions("deployment-web-egress", "", WEB, "Ingress, Egress", false)]
-#[case::name_without_a_kind("web-egress", "", WEB, "Egress", false)]
+#[case::derived("deployment-web-egress", DERIVED, WEB, "Egress", true)]
+#[case::derived_for_all_pods("default-deny", DERIVED, "", "Egress", false)]
+#[case::name_of_a_learned_policy("deployment-web-egress", "", WEB, "Egress", false)]
+#[case::similar_name("allow-web-ingress", "", WEB, "Ingress", false)]
 #[case::other_label("web", "team: payments", WEB, "Ingress", false)]
 fn recognizes_exported_policies(
     #[case] name: &str,
