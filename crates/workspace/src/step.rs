@@ -6,6 +6,7 @@
 //! A workload, a namespace and several namespaces are [`Targets`] of the same step. It reads the
 //! objects and the traffic once, and has an outcome for each namespace.
 
+mod applying;
 mod confirmation;
 mod decision;
 mod demotion;
@@ -13,6 +14,7 @@ mod promotion;
 mod targets;
 mod writing;
 
+pub use applying::undecided_if_applied;
 pub use confirmation::{Confirmation, confirm};
 pub use decision::{Allowance, Connections, acknowledge, allow, block};
 pub use demotion::{demote, needs_monitor_mode_first, report_side_effects, suspend};

@@ -9,6 +9,7 @@ use netenf_api::{Direction, Mode};
 use netenf_learn::{Observation, Timestamp};
 use netenf_loader::StateArgs;
 use netenf_objects::Index;
+use netenf_policy::Selector;
 use netenf_proposals::lifecycle::{self, DemotionTarget, Resource};
 use netenf_proposals::protection::Scope;
 use netenf_proposals::text::Place;
@@ -26,6 +27,7 @@ use crate::world::{
     World,
 };
 
+mod apply;
 mod closed;
 mod command;
 mod folder;
@@ -80,6 +82,8 @@ pub(crate) enum Event {
     ProtectPart(Part),
     /// The person removes the unused rules, and takes that back.
     Prune,
+    /// The person tries to apply the chart with derived policies.
+    Apply(netenf_derive::Scope),
 }
 
 pub(crate) struct Life {
@@ -95,6 +99,8 @@ pub(crate) struct Life {
     recent: Vec<Observation>,
     /// The calls whose flows the agent has had time to write, and those that no flow shows.
     seen: BTreeSet<Call>,
+    /// The calls that have a flow.
+    made: BTreeSet<Call>,
     /// The dropped calls since the agent last caught up.
     dropped: BTreeSet<Call>,
     /// The calls that were made before their policies existed, which learning allows.
@@ -111,6 +117,8 @@ pub(crate) struct Life {
     is_partial: bool,
     /// How many calls `prune` has cut for a while.
     pub(crate) pruned_calls: usize,
+    /// How many connections have stopped `apply`.
+    pub(crate) rows_of_apply: usize,
 }
 
 impl Life {
@@ -157,6 +165,7 @@ impl Life {
             person: Person { known: seen.clone(), ..Person::default() },
             recent: Vec::new(),
             seen,
+            made: BTreeSet::new(),
             dropped: BTreeSet::new(),
             learned: BTreeSet::new(),
             asked_at_one_end: BTreeSet::new(),
@@ -165,6 +174,7 @@ impl Life {
             has_protected: false,
             is_partial: false,
             pruned_calls: 0,
+            rows_of_apply: 0,
         }
     }
 
@@ -195,6 +205,7 @@ impl Life {
             Event::Narrow(name) => self.narrow(name),
             Event::ProtectPart(part) => self.protect_part(part),
             Event::Prune => self.prune(),
+            Event::Apply(scope) => self.try_apply(scope),
             Event::Open(name, opening) => self.open(name, opening),
             Event::Deploy(release, extent) => self.deploy(release, extent),
             Event::Install => self.start_pod("db2"),
@@ -228,6 +239,7 @@ impl Life {
             self.learn(call);
         }
         self.person.known.insert(call);
+        self.made.insert(call);
         let flow = flow(self.setup.plugin, call, denial, now);
         self.recent.push(flow.clone());
         self.agent.arriving.push(flow);
@@ -386,9 +398,11 @@ impl Life {
         }
 
         // Another namespace that is not ready must change nothing for this one.
-        let is_among_others = self.store.now % 3 == 0;
-        let targets =
-            Targets::named([NAMESPACE].into_iter().chain(is_among_others.then_some("typo")));
+        let targets = match self.store.now % 3 {
+            0 => Targets::named([NAMESPACE, "typo"]),
+            1 => Targets::Selected(Selector::default()),
+            _ => NAMESPACE.into(),
+        };
         let command = self.command();
         if self.is_protected() && !self.setup.is_folder {
             let requirements = Requirements::default();

@@ -10,8 +10,8 @@ use proptest::prelude::*;
 use rstest::rstest;
 
 use crate::life::Event::{
-    Call, Choose, Demote, Deploy, Evaluate, Follow, Install, MoveServer, Narrow, Open, Protect,
-    ProtectPart, Prune, Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
+    Apply, Call, Choose, Demote, Deploy, Evaluate, Follow, Install, MoveServer, Narrow, Open,
+    Protect, ProtectPart, Prune, Remove, RestartAgent, Rollout, Suspend, Visitors, Wait,
 };
 use crate::life::Extent::{Partial, Whole};
 use crate::life::{Event, Extent, Life, Opening, Part, Release};
@@ -54,6 +54,8 @@ const RELEASES: [Release; 8] = [
     Release::Scale,
     Release::UnknownResource,
 ];
+const DERIVED_SCOPES: [netenf_derive::Scope; 2] =
+    [netenf_derive::Scope::Application, netenf_derive::Scope::Workload];
 const EXTENTS: [Extent; 2] = [Whole, Partial];
 
 fn setup() -> impl Strategy<Value = Setup> {
@@ -86,6 +88,7 @@ fn event() -> impl Strategy<Value = Event> {
         2 => Just(Demote),
         2 => Just(Suspend),
         2 => Just(Prune),
+        2 => prop::sample::select(&DERIVED_SCOPES[..]).prop_map(Apply),
         4 => (prop::sample::select(&DEPLOYMENTS[..]), prop::sample::select(&OPENINGS[..]))
             .prop_map(|(name, opening)| Open(name, opening)),
         8 => (prop::sample::select(&RELEASES[..]), prop::sample::select(&EXTENTS[..])).prop_map(|(release, extent)| Deploy(release, extent)),
@@ -158,6 +161,18 @@ fn the_guarantees_hold_from_one_scope_to_the_other(
 fn the_guarantees_hold_while_pruning(#[values(CILIUM, CALICO, ISTIO, FOLDER)] setup: Setup) {
     let life = Life::run(setup, &[Call(WEB_TO_RECORDS), Wait(10), Prune]);
     assert_eq!(life.pruned_calls, 1);
+}
+
+#[rstest]
+#[case::the_stranger(DERIVED_SCOPES[0], 1)]
+#[case::the_stranger_and_the_database(DERIVED_SCOPES[1], 2)]
+fn applying_is_stopped_by(
+    #[values(CILIUM, CALICO)] setup: Setup,
+    #[case] scope: netenf_derive::Scope,
+    #[case] rows: usize,
+) {
+    let life = Life::run(setup, &[Call(CALLS[8]), Apply(scope)]);
+    assert_eq!(life.rows_of_apply, rows);
 }
 
 #[rstest]

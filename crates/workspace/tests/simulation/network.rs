@@ -12,16 +12,17 @@ use netenf_objects::Index;
 use netenf_objects::object::parse_object;
 use netenf_policy::{Connection, Endpoint, MeshMode, PodEndpoint, PodTraits, Policy, Protocol};
 use netenf_proposals::native_policy::NativePolicy;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::world::{
     CALLS, CROSSING_CALLS, Call, Host, NAMESPACE, Plugin, identity, labels, time, workload,
 };
 
 /// Each version of each NetworkPolicy, with the time at which it was written.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Network(BTreeMap<String, Vec<Version>>);
 
+#[derive(Clone)]
 struct Version {
     written_at: i64,
     /// `None` if it was deleted.
@@ -30,12 +31,25 @@ struct Version {
 
 impl Network {
     pub(crate) fn write(&mut self, name: &str, native: Option<&NativePolicy>, now: i64) {
-        let policy = native.map(|native| {
+        self.write_object(name, native.map(|native| json!(native)), now);
+    }
+
+    /// The same network after these objects are applied.
+    pub(crate) fn with(&self, objects: Vec<Value>, now: i64) -> Self {
+        let mut network = self.clone();
+        for object in objects {
+            let name = object["metadata"]["name"].as_str().unwrap().to_owned();
+            network.write_object(&name, Some(object), now);
+        }
+        network
+    }
+
+    fn write_object(&mut self, name: &str, object: Option<Value>, now: i64) {
+        let policy = object.map(|mut object| {
             // An index leaves out the agent's own objects, which it knows by their metadata.
-            let mut object = json!(native);
             object["metadata"] = json!({"namespace": NAMESPACE, "name": name});
-            let object = parse_object(native.kind.as_str(), object).unwrap();
-            Index::of([object]).policies_with([]).pop().unwrap()
+            let kind = object["kind"].as_str().unwrap().to_owned();
+            Index::of([parse_object(&kind, object).unwrap()]).policies_with([]).pop().unwrap()
         });
         self.0.entry(name.to_owned()).or_default().push(Version { written_at: now, policy });
     }
