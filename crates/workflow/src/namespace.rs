@@ -31,7 +31,7 @@ mod boundary_checks;
 mod closing;
 mod confirming;
 mod dns_proxy;
-mod folder_checks;
+pub(crate) mod folder_checks;
 mod future_targets;
 mod missing_policy;
 mod monitoring;

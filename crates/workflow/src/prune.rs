@@ -18,6 +18,7 @@ use netenf_proposals::text::{Subcommand, format_duration, pluralize};
 use netenf_proposals::{advice, render};
 
 use crate::message::{Level, RequestError};
+use crate::namespace::folder_checks;
 use crate::plan::{Plan, UndoCommands};
 use crate::promote::{Candidate, PromoteRequest};
 use crate::store_view::StoreView;
@@ -83,7 +84,7 @@ pub fn prune(
     }
     let mut forgotten = take_edges(store, &changes, &mut traffic);
     forgotten.extend(take_edges_of_deleted(&changes, &mut traffic));
-    plan.checks = preflight(store, &changes, request, &traffic);
+    preflight(store, &changes, request, &traffic, &mut plan);
     if plan.has_errors() {
         return Ok((plan, Vec::new()));
     }
@@ -257,13 +258,14 @@ fn take_edges(
     traffic.edges.extract_if(.., |edge| old.contains(&key(edge))).collect()
 }
 
-/// The checks of a promotion, without the failures and notes that the objects have today too.
+/// Adds the checks of a promotion to `plan`, without the failures and notes that the objects have today too.
 fn preflight(
     store: &impl StoreView,
     changes: &[Pruned<'_>],
     request: &PruneRequest,
     traffic: &RecordedTraffic,
-) -> Vec<(ResourceKey, Vec<Check>)> {
+    plan: &mut Plan,
+) {
     let promotion = PromoteRequest {
         requirements: Requirements { accept: request.accept.clone(), ..Requirements::default() },
         ..PromoteRequest::default()
@@ -301,7 +303,16 @@ fn preflight(
         }
         (change.object.key(), checks)
     });
-    checks.collect()
+    plan.checks = checks.collect();
+
+    let mut by_namespace = BTreeMap::<_, Vec<_>>::new();
+    for (key, object) in new {
+        by_namespace.entry(key.namespace).or_default().push(object);
+    }
+    for (namespace, objects) in by_namespace {
+        let checks = folder_checks::find(store, traffic, &namespace, &objects);
+        plan.add_checks(&namespace, checks, &promotion.requirements);
+    }
 }
 
 /// The failed check, if a connection whose rule goes may have stayed open since its last flow.

@@ -238,6 +238,15 @@ fn the_rule_of_a_pool_that_may_be_open_is_not_pruned() {
     assert_refused(&desk, "prune --all -n desk", "--accept restart");
 }
 
+#[test]
+fn a_misspelt_field_stops_pruning() {
+    let desk = desk();
+    with_idle_days(&desk, 36);
+    let policy = "p/desk/deployment-api-ingress.policy.yaml";
+    desk.write(policy, desk.read(policy).replacen("- from:", "- form:", 1));
+    assert_refused(&desk, "prune --all -n desk", "unknown fields in rules");
+}
+
 #[rstest]
 fn the_check_of_a_release_changes_no_mode(
     #[values("namespace/desk", "deployment/api -n desk")] target: &str,
@@ -279,10 +288,12 @@ fn an_export_leaves_the_name_of_a_hand_written_policy() {
     assert_eq!(names(&run_ok(&desk, "export namespace/desk")), names(&exported));
 }
 
-#[test]
-fn the_native_form_does_not_replace_a_hand_written_policy() {
+#[rstest]
+fn the_native_form_does_not_replace_a_hand_written_policy(
+    #[values("deployment-api-egress", "deployment-db-ingress")] name: &str,
+) {
     let desk = protected();
-    let renamed = desk.read("own.yaml").replacen("name: db", "name: deployment-api-egress", 1);
+    let renamed = desk.read("own.yaml").replacen("name: db", &format!("name: {name}"), 1);
     desk.write("state/own.yaml", renamed);
     assert_refused(&desk, "export --form native", "1 failed check (name)");
 }

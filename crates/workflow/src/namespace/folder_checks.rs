@@ -12,7 +12,7 @@ use crate::store_view::StoreView;
 use crate::table::workload_of;
 
 /// The failed checks of a namespace in which `policies` go into force.
-pub(super) fn find(
+pub(crate) fn find(
     store: &impl StoreView,
     traffic: &RecordedTraffic,
     namespace: &str,
