@@ -53,8 +53,9 @@ pub fn confirm(
 
     let confirm = |target: Target<'_>| {
         let mut outcome = workflow::confirm(session, target, requirements, &traffic)?;
+        let needs_reports = outcome.is_refused() || !outcome.plan.operations.is_empty();
         let plan = &mut outcome.plan;
-        if !plan.operations.is_empty() {
+        if needs_reports {
             plan.add_checks(target.namespace, doubts.clone(), requirements);
         }
 

@@ -64,9 +64,9 @@ pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, Comm
         let mut outcomes = workflow::protect(session, targets, &request, traffic);
         let reports = LazyCell::new(|| DenialReports::read(session.workspace()));
         for (namespace, outcome) in &mut outcomes {
-            let Ok(NamespacePlan { plan, goes_back: false, .. }) = outcome else { continue };
-            if !plan.operations.is_empty() {
-                plan.add_checks(namespace, reports.checks(), &request.requirements);
+            let Ok(outcome @ NamespacePlan { goes_back: false, .. }) = outcome else { continue };
+            if outcome.is_refused() || !outcome.plan.operations.is_empty() {
+                outcome.plan.add_checks(namespace, reports.checks(), &request.requirements);
             }
         }
         if step.only_checks {
