@@ -69,13 +69,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     let mut steps =
         Steps::new(global, Subcommand::Confirm, (&args.selection, args.all), args.dry_run)?;
     steps.refuse_direction()?;
-    if args.output_dir.folder.is_some()
-        && steps.namespaces.is_some()
-        && steps.whole_namespace().is_none()
-    {
-        return Err(CommandError::usage("--output-dir is for one namespace at a time")
-            .with_hint("repeat the command for each namespace/NAME"));
-    }
+    steps.require_one_namespace(args.output_dir.folder.as_ref().map(|_| "--output-dir"))?;
 
     let wait = if args.dry_run.mode.is_some() { Some(0) } else { args.wait };
     let (mut outcomes, mut waiting) = confirm(&mut steps, args, None, wait)?;

@@ -269,11 +269,7 @@ impl Args {
             return Err(CommandError::usage(format!("{flag} is for a whole namespace"))
                 .with_hint("name it as namespace/NAME"));
         }
-        let is_several = steps.namespaces.is_some() && steps.whole_namespace().is_none();
-        if let Some(flag) = for_one.filter(|_| is_several) {
-            return Err(CommandError::usage(format!("{flag} is for one namespace at a time"))
-                .with_hint("repeat the command for each namespace/NAME"));
-        }
+        steps.require_one_namespace(for_one)?;
         if self.resume {
             steps.refuse_direction()?;
         }

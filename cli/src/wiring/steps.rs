@@ -70,6 +70,14 @@ impl<'a> Steps<'a> {
         self.namespaces.as_ref().and(self.global.selected_namespace())
     }
 
+    /// Fails for a `flag` that is given beside several namespaces.
+    pub(crate) fn require_one_namespace(&self, flag: Option<&str>) -> Result<(), CommandError> {
+        let is_several = self.namespaces.is_some() && self.whole_namespace().is_none();
+        let Some(flag) = flag.filter(|_| is_several) else { return Ok(()) };
+        Err(CommandError::usage(format!("{flag} is for one namespace at a time"))
+            .with_hint("repeat the command for each namespace/NAME"))
+    }
+
     /// Fails for `--direction` beside whole namespaces.
     pub(crate) fn refuse_direction(&self) -> Result<(), CommandError> {
         if self.namespaces.is_none() || self.selection.direction.is_none() {

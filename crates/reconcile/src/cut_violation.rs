@@ -46,11 +46,12 @@ pub fn restore_cut_violations(
     // What `clear_allowed_violations` would remove again must stay out, or the two would never stop.
     let allowed = Allowed::new(policy, index);
     cut.retain(|violation| {
-        let own = neighbors
-            .iter()
-            .filter_map(Resource::as_policy)
-            .filter(|_| policy.spec.target_ref.is_none());
-        !is_before_own_rule(policy, own, violation) && !allowed.contains(violation)
+        let find = |name: &str| {
+            let mut policies = neighbors.iter().filter_map(Resource::as_policy);
+            let found = policies.find(|other| other.metadata.name.as_deref() == Some(name));
+            found.filter(|_| policy.spec.target_ref.is_none())
+        };
+        !is_before_own_rule(policy, find, violation) && !allowed.contains(violation)
     });
     let created = policy.metadata.creation_timestamp.as_ref().map_or(0, |time| time.0.as_second());
     let has_gap = table.gaps().iter().any(|gap| gap.ends_after(created));

@@ -16,8 +16,7 @@ use crate::acknowledgement::reconcile_acknowledgements;
 use crate::decisions::reconcile_decisions;
 use crate::hook_copy::reconcile_hook_copy;
 use crate::proposal::{ProposalState, reconcile_proposal};
-use crate::resolved_violation::has_violations;
-use crate::resolved_violation::{is_before_own_rule, name_of_own_policy};
+use crate::resolved_violation::{has_violations, is_before_own_rule};
 use crate::revert::{end_of_overlap, reconcile_revert};
 use crate::stale::reconcile_api_server;
 
@@ -120,9 +119,7 @@ fn plan_annotated(objects: NamedObjects<'_>, surroundings: &impl Surroundings) -
             || if has_boundary(surroundings) { end_of_overlap(policy, now) } else { now.0 };
         // The rule for a drop of a boundary or a default-deny is in another policy.
         let is_before_rule = |violation: &Violation| {
-            let name = name_of_own_policy(policy, violation);
-            let own = name.and_then(|name| surroundings.policy(&name));
-            is_before_own_rule(policy, own.iter(), violation)
+            is_before_own_rule(policy, |name| surroundings.policy(name), violation)
         };
         reconcile_revert(policy, now, start_of_blocking, is_before_rule)
     });

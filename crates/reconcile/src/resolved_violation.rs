@@ -1,5 +1,6 @@
 //! Clears violations that a policy allows after a change.
 
+use std::borrow::Borrow;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -55,7 +56,10 @@ pub fn clear_allowed_violations(state: ViolationState<'_>, index: &Index) -> Vec
         if from_git { without_answered(policy, successors, index) } else { policy.clone() };
     let allowed = Allowed::new(policy, index);
     remove_violations(&mut cleared, |violation| {
-        is_before_own_rule(policy, successors.iter(), violation)
+        let find = |name: &str| {
+            successors.iter().find(|successor| successor.metadata.name.as_deref() == Some(name))
+        };
+        is_before_own_rule(policy, find, violation)
             || successes.has_recovered(policy, violation)
             || allowed.contains(violation)
     });
@@ -146,21 +150,20 @@ pub fn names_of_successors(policy: &WorkloadNetworkPolicy) -> BTreeSet<String> {
         .collect()
 }
 
-/// Whether the violation is older than its rule, in `policy` or in its workload's among `successors`.
-pub(super) fn is_before_own_rule<'a>(
-    policy: &'a WorkloadNetworkPolicy,
-    mut successors: impl Iterator<Item = &'a WorkloadNetworkPolicy>,
+/// Whether the violation is older than its rule, in `policy` or in the policy of its workload, which
+/// `find` looks up by name.
+pub(super) fn is_before_own_rule<P: Borrow<WorkloadNetworkPolicy>>(
+    policy: &WorkloadNetworkPolicy,
+    find: impl FnOnce(&str) -> Option<P>,
     violation: &Violation,
 ) -> bool {
-    let own = successors.find(|own| own.metadata.name == name_of_own_policy(policy, violation));
-    own.into_iter().chain([policy]).any(|policy| is_before_its_rule(policy, violation))
+    let successor = name_of_own_policy(policy, violation).and_then(|name| find(&name));
+    is_before_its_rule(policy, violation)
+        || successor.is_some_and(|successor| is_before_its_rule(successor.borrow(), violation))
 }
 
 /// The name of the policy that `allow` creates for a violation of `policy`.
-pub(super) fn name_of_own_policy(
-    policy: &WorkloadNetworkPolicy,
-    violation: &Violation,
-) -> Option<String> {
+fn name_of_own_policy(policy: &WorkloadNetworkPolicy, violation: &Violation) -> Option<String> {
     let workload = workload_of(violation_subject(violation))?;
     Some(match Boundary::of(policy) {
         Some(_) => boundary::exception_name(&workload, violation.direction),

@@ -11,7 +11,6 @@ use netenf_learn::proposal::ObservedEdge;
 use netenf_learn::wording::list_some;
 use netenf_proposals::boundary::{admits_by_namespace, has_namespace, reaches, whole_namespace};
 use netenf_proposals::connection::{ConnectionKey, End, KeptBlocked};
-use netenf_proposals::lifecycle::peer::covers_network;
 use netenf_proposals::lifecycle::{
     self, MatchedEvidence, Refusal, Resource, RuleKey, RuleWithEvidence, SingleRule, Verb,
     rules_with_evidence,
@@ -104,25 +103,9 @@ pub(crate) fn with_answers(
         {
             let entries: Vec<_> = entries.into_iter().cloned().collect();
             SingleRule { direction, peer, port }.add_to(&mut object, &entries);
-            remove_hidden_peers(&mut object, &entries);
         }
     }
     Ok(object)
-}
-
-/// Removes the undecided items for a hidden network that a person has answered with these `rules`.
-fn remove_hidden_peers(object: &mut Resource, rules: &[RuleEvidence]) {
-    let is_answered = |item: &&UncoveredPeer| {
-        !item.accepted
-            && rules.iter().any(|rule| {
-                (rule.port, rule.protocol) == (item.port, item.protocol)
-                    && covers_network(rule, &item.peer)
-            })
-    };
-    let answered = object.uncovered().iter().filter(is_answered);
-    for id in answered.map(|item| item.id.clone()).collect::<Vec<_>>() {
-        object.remove_entry(&id);
-    }
 }
 
 /// Names the calls that a person has kept blocked, and that the new rules of `boundary` allow with

@@ -6,7 +6,7 @@ use netenf_analysis::recorded_traffic::RecordedTraffic;
 use netenf_api::Mode;
 use netenf_api::metadata::SUSPENDED_ANNOTATION;
 use netenf_proposals::advice;
-use netenf_proposals::lifecycle::{State, Stored};
+use netenf_proposals::lifecycle::{Resource, State, Stored};
 use netenf_proposals::text::Subcommand;
 
 use super::preflight::{self, Group};
@@ -34,25 +34,28 @@ pub fn resume<S: StoreView>(
     }
 
     let groups = targets.iter().zip(&changes).map(|(target, plan)| {
-        let blocking = plan.objects().filter(|policy| policy.mode() == Some(Mode::Protect));
+        let blocking = plan.objects().filter(|policy| is_blocking(policy));
         Group::as_they_are(*target, &Vec::from_iter(blocking))
     });
     let groups: Vec<_> = groups.collect();
     let (_, checked) = preflight::run(store, request, traffic, &groups);
-    let is_blocking: Vec<_> = groups.iter().map(|group| !group.policies.is_empty()).collect();
 
     let mut outcomes = BTreeMap::new();
-    for (position, (outcome, changes)) in checked.into_iter().zip(changes).enumerate() {
-        let outcome = if !is_blocking[position] {
+    for (target, (outcome, changes)) in targets.iter().zip(checked.into_iter().zip(changes)) {
+        let outcome = if !changes.objects().any(is_blocking) {
             NamespacePlan::from(changes)
         } else if outcome.is_refused() {
             outcome
         } else {
             NamespacePlan::from(Plan { checks: outcome.plan.checks, ..changes })
         };
-        outcomes.insert(targets[position].namespace.to_owned(), Ok(outcome));
+        outcomes.insert(target.namespace.to_owned(), Ok(outcome));
     }
     Ok(outcomes)
+}
+
+fn is_blocking(policy: &Resource) -> bool {
+    policy.mode() == Some(Mode::Protect)
 }
 
 fn changes(selected: &[&Stored]) -> Plan {
