@@ -56,7 +56,7 @@ fn the_exported_template_protects_another_release_in_another_namespace() {
     wait("the preflight passes", || run(&mut user.plugin(protect)).is_ok());
     plugin(user, "confirm namespace/staging --wait 0s");
     assert_calls(user, "staging");
-    user.block_undecided(2);
+    user.block_undecided(CALLS.iter().filter(|(.., works)| !works).count());
 
     plugin(user, &format!("export namespace/staging --form helm --output-dir {}", chart.display()));
     plugin(user, "uninstall --yes");
