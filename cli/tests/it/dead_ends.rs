@@ -187,7 +187,8 @@ fn the_preflight_says_what_it_cannot_check_without_objects() {
     environment.forget_objects("policies");
     let run = environment
         .run(&PROTECT.replace("--cluster-state state.yaml", "--dry-run").replace("unseen,", ""));
-    assert!(run.code == 1 && run.stderr.contains("other clients were not checked"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("other clients were not checked"), "{run}");
 }
 
 /// `diff` after a pod with these labels has called `api`. `objects` are its owners.

@@ -220,7 +220,8 @@ fn a_second_enforcer_would_deny_what_only_the_first_allows() {
     let both = [cilium_recording::state("cilium"), cilium_recording::state("calico-node")];
     environment.write("state.yaml", both.join("\n---\n"));
     let run = environment.run(&format!("{PROTECT} --deny-uncovered all"));
-    assert!(run.code == 1 && run.stderr.contains("cannot enforce: 3"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("cannot enforce: 3"), "{run}");
 }
 
 #[test]

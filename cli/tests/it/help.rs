@@ -129,6 +129,7 @@ fn the_check_for_new_rules_is_accepted_by_the_name_in_its_hint() {
     let environment = Environment::with_proposals();
     let protect = "promote deploy/api -n shop --protect --accept monitor --quiet-period 9d --dry-run --dir policies";
     let failed = environment.run(protect);
-    assert!(failed.code == 1 && failed.stderr.contains("--accept new-rules"), "{failed}");
+    assert_eq!(failed.code, 1, "{failed}");
+    assert!(failed.stderr.contains("--accept new-rules"), "{failed}");
     environment.run_ok(&format!("{protect} --accept new-rules"));
 }

@@ -148,7 +148,8 @@ fn flows_that_no_rule_can_express_prevent_protecting() {
     assert_eq!(reasons(), "External 8, Ambiguous 2, Unanswered 1, Protocol 2");
     let run = environment
         .run("promote deployment/web -n shop --direction egress --protect --accept monitor,unseen --dir policies");
-    assert!(run.code == 1 && run.stderr.contains("4 undecided connections"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("4 undecided connections"), "{run}");
 }
 
 #[test]

@@ -193,7 +193,8 @@ fn nothing_counts_as_protected_without_an_enforcer(
 #[track_caller]
 fn assert_fails(run: &Run, check: &str) {
     let failures = run.stderr.split_once("Checks that fail:").unwrap_or_default().1;
-    assert!(run.code == 1 && failures.contains(check), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(failures.contains(check), "{run}");
 }
 
 #[rstest]
@@ -290,7 +291,8 @@ fn an_allowed_violation_whose_service_stays_closed_fails_the_preflight() {
     platform.environment.forget_objects("learned");
     platform.environment.run_ok("allow vc8e08a24 --dir learned");
     let run = platform.protect();
-    assert!(run.code == 1 && run.stderr.contains("behind the Service shop/api"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("behind the Service shop/api"), "{run}");
 }
 
 #[test]

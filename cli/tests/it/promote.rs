@@ -612,7 +612,8 @@ fn the_preflight_ignores_what_monitoring_policies_allow() {
     let environment = with_shared_labels();
     let run = environment.run(&format!("{PROTECT_SHARED} statefulset-web-egress"));
     let denied = "shop/statefulset/worker -> shop/statefulset/cache 6379/TCP: seen 1 time";
-    assert!(run.code == 1 && run.stderr.contains(denied), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains(denied), "{run}");
     assert!(run.stderr.contains("promote statefulset-worker-egress together with it"), "{run}");
     // Together they allow the connections of both workloads.
     let both = format!("{PROTECT_SHARED} statefulset-web-egress statefulset-worker-egress");
@@ -620,7 +621,8 @@ fn the_preflight_ignores_what_monitoring_policies_allow() {
     // Without one of them, the other denies what only that one allowed.
     let run = environment.run("demote statefulset-worker-egress -n shop --dir policies");
     let note = "policy shop/statefulset-web-egress still protects, and now denies 1 connection that only the demoted policies allow; demote it too";
-    assert!(run.code == 1 && run.stderr.contains(note), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains(note), "{run}");
 }
 
 /// What the preflight would ask about is a violation if the mode is set directly.
@@ -740,7 +742,8 @@ fn refuses_to_protect_pods_of_other_namespaces() {
     ] {
         let run = environment.run(&format!("{promote} {state}"));
         let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-        assert!(run.code == 1 && words(&run.stderr).contains(&words(expected)), "{run}");
+        assert_eq!(run.code, 1, "{run}");
+        assert!(words(&run.stderr).contains(&words(expected)), "{run}");
     }
     environment.write(
         "other.yaml",

@@ -109,7 +109,8 @@ fn a_denial_under_another_name_earns_no_rule(#[case] log: &str, #[case] message:
 fn the_stored_selector_of_an_application_counts() {
     let environment = environment();
     let run = protect(&environment, "db.csv", "synced.yaml");
-    assert!(run.code == 1 && run.stderr.contains("keep these pods open after each sync"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("keep these pods open after each sync"), "{run}");
     environment.run_ok("check --from shop/deployment/web --to shop/statefulset/db:5432 --cluster-state synced.yaml --dir policies");
 }
 

@@ -27,7 +27,8 @@ fn with_webhook() -> Environment {
 #[case::export_to_folder("export --assume-protect --form wnp --output-dir out --dir policies")]
 fn a_declared_call_that_would_be_blocked_stops_the_command(#[case] command: &str) {
     let run = with_webhook().run(command);
-    assert!(run.code == 1 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
 }
 
 #[test]
@@ -36,7 +37,8 @@ fn it_stops_resuming_too() {
     environment.run_ok(&format!("{PROTECT} --accept declared"));
     environment.run_ok("demote --suspend statefulset-api-ingress -n shop --dir policies");
     let run = environment.run("promote --resume statefulset-api-ingress -n shop --dir policies");
-    assert!(run.code == 1 && run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("validatingwebhookconfiguration/check"), "{run}");
 }
 
 #[test]
@@ -95,7 +97,8 @@ fn an_object_that_cannot_be_read_fails_the_preflight(#[case] rest: &str) {
     environment.run_ok(&format!("{PROTECT} --dry-run"));
     environment.write("objects.yaml", environment.read("objects.yaml") + rest);
     let run = environment.run(PROTECT);
-    assert!(run.code == 1 && run.stderr.contains("objects that could not be read: 1"), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("objects that could not be read: 1"), "{run}");
     environment.run_ok(&format!("{PROTECT} --accept unread"));
 }
 

@@ -113,7 +113,8 @@ fn running_workloads_give_the_policies_of_their_manifests() {
     assert_eq!((code, policies), (0, expected), "{messages}");
 
     let (code, _, messages) = running("");
-    assert!(code == 1 && messages.contains("add --read-secrets"), "{messages}");
+    assert_eq!(code, 1, "{messages}");
+    assert!(messages.contains("add --read-secrets"), "{messages}");
     let (_, explained, _) = running(" --explain");
     assert!(explained.contains("no client found for 5432/TCP"), "{explained}");
     assert!(!running(" --explain --read-secrets").1.contains("example-password"));

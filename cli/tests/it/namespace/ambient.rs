@@ -27,7 +27,8 @@ fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     let protect = format!("promote namespace/lab {PROTECT}");
     let run = environment.run(&protect);
     let restart = "rollout restart deployment/client deployment/worker statefulset/records -n lab";
-    assert!(run.code == 1 && run.stderr.contains(restart), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains(restart), "{run}");
 
     // The new pods start before the old ones end, and only then ztunnel logs the pool.
     let state = environment.read("pool-state.json");
@@ -61,7 +62,8 @@ fn a_silent_database_is_restarted_once_and_its_pool_gets_a_rule() {
     assert_eq!(rows.iter().map(|row| &row["ports"]).collect::<Vec<_>>(), [&json!("5432/TCP")]);
     run_printed(&environment, &rows[0]["allow"]);
     let run = environment.run(&protect);
-    assert!(run.code == 0 && !run.stdout.contains("to everyone"), "{run}");
+    assert_eq!(run.code, 0, "{run}");
+    assert!(!run.stdout.contains("to everyone"), "{run}");
 }
 
 #[rstest]

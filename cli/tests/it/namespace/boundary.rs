@@ -295,7 +295,8 @@ fn a_boundary_opens_no_workload_that_others_have_closed(#[case] peers: Value, #[
     run_printed(&environment, &undecided(&environment, PROTECT)[0]["ack"]);
 
     let run = environment.run(&format!("{PROTECT} --dry-run"));
-    assert!(run.code == 1 && run.stderr.contains(cause), "{run}");
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains(cause), "{run}");
     environment.run_ok(&format!("{PROTECT} --accept open"));
 }
 

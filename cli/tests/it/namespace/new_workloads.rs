@@ -68,7 +68,8 @@ fn monitoring_opens_it_and_says_so() {
     let environment = protected("");
     let run = environment.run(MONITOR);
     let warning = "open while they are monitored: shop/deployment/mailer, shop/deployment/other";
-    assert!(run.code == 0 && run.stdout.contains(warning), "{run}");
+    assert_eq!(run.code, 0, "{run}");
+    assert!(run.stdout.contains(warning), "{run}");
     assert!(works(&environment, "deploy/mailer", "203.0.113.9:443"));
     assert!(!is_allowed(&environment, "deploy/mailer", "203.0.113.9:443"));
 }
