@@ -8,6 +8,7 @@ use netenf_analysis::denied_traffic::{count_newly_denied, monitored_policies};
 use netenf_api::metadata::is_of_workload;
 use netenf_api::{Mode, UncoveredReason};
 use netenf_objects::Index;
+use netenf_policy::PolicyObject;
 use netenf_proposals::advice;
 use netenf_proposals::default_deny::is_for_all_pods;
 use netenf_proposals::lifecycle::{
@@ -78,10 +79,27 @@ pub fn isolation_notes<'a>(
     policies: impl Iterator<Item = &'a Resource>,
     index: &Index,
 ) -> Vec<UserMessage> {
-    let in_force = policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect));
+    let in_force: Vec<_> =
+        policies.filter(|policy| policy.mode_in_force() == Some(Mode::Protect)).collect();
+    let keys: BTreeSet<_> = in_force.iter().map(|policy| policy.key()).collect();
     let ending: Vec<_> =
-        in_force.filter_map(|policy| Some(Arc::new(policy.translate()?.0))).collect();
-    let note = |(own, other)| {
+        in_force.iter().filter_map(|policy| Some(Arc::new(policy.translate()?.0))).collect();
+    let has_boundary = |own: &PolicyObject| {
+        let (namespace, name) = own.key();
+        let stored = store.find(&ResourceKey::policy(namespace, name));
+        let direction = stored.and_then(|stored| stored.object.direction());
+        let boundary = direction.and_then(|side| store.find(&boundary::key(namespace, side)));
+        boundary.is_some_and(|stored| {
+            stored.object.mode_in_force() == Some(Mode::Protect)
+                && !keys.contains(&stored.object.key())
+        })
+    };
+    let note = |(own, other): (PolicyObject, PolicyObject)| {
+        if has_boundary(&own) {
+            return Level::Note
+                .message(format!("when {own} no longer protects, the boundary selects its pods again, and allows what {other} does not"))
+                .with_hint("to close them again, promote it with --protect");
+        }
         Level::Note
             .message(format!("when {own} no longer protects, {other} still isolates its pods, and blocks what it does not allow"))
             .with_hint("apply a policy that allows these pods what they need")

@@ -97,6 +97,8 @@ pub struct NamespacePlan {
     pub summary: Vec<String>,
     /// Whether it takes the namespace back to its boundary, which needs no further step.
     pub goes_back: bool,
+    /// Whether it is for single workloads, and no boundary of their namespace has left monitor mode.
+    pub has_only_monitored_boundary: bool,
     /// Whether it is ready, but changes only together with another namespace that is not.
     pub is_held_back: bool,
 }
@@ -246,18 +248,19 @@ fn is_among<S: StoreView>(
 
     // A boundary gets no rule for a dropped call, and does not list it, since it was not its drop.
     let bounded = objects.iter().filter(|object| {
-        target.is_whole() && object.mode() != Some(Mode::Protect) && boundary::is_member(object)
+        let stored_mode = store.find(&object.key()).and_then(|stored| stored.object.mode());
+        target.is_whole() && stored_mode != Some(Mode::Protect) && boundary::is_member(object)
     });
     let directions: BTreeSet<_> = bounded.map(|member| member.direction()).collect();
-    let former = store
+    let of_bounded_directions = store
         .objects_in(target.namespace)
         .filter(|object| directions.contains(&object.direction()));
-    let former: BTreeSet<_> = former.map(Resource::key).collect();
+    let of_bounded_directions: BTreeSet<_> = of_bounded_directions.map(Resource::key).collect();
 
     move |entry| {
         let crosses = entry.item.peer.namespace.as_ref() != Some(&entry.object.namespace);
         keys.contains(&entry.object)
-            || (entry.was_dropped && crosses && former.contains(&entry.object))
+            || (entry.was_dropped && crosses && of_bounded_directions.contains(&entry.object))
             || keys.contains(&entry.object.counterpart())
             || (entry.was_dropped && boundaries.contains(&entry.object))
     }

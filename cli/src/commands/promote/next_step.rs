@@ -131,13 +131,22 @@ fn advise_after_protecting(steps: &Steps<'_>, args: &Args, outcomes: &Outcomes) 
     let needs_export = steps.global.cluster.is_none()
         && args.gitops.is_none()
         && written().any(|policy| policy.mode() == Some(Mode::Protect));
-    if needs_export {
+    let waiting = outcomes.iter().find(|(_, outcome)| {
+        outcome.as_ref().is_ok_and(|outcome| outcome.has_only_monitored_boundary)
+    });
+    if let Some((namespace, _)) = waiting.filter(|_| needs_export) {
+        let command = Subcommand::Promote.with([&format!("namespace/{namespace}"), "--protect"]);
+        let command = with_same_flags(args, command);
+        report_advice(advice!["next: the boundary does not block yet; run ", command]);
+    } else if needs_export {
         // A file of the compact form holds a whole namespace.
         let changed: BTreeSet<_> = written().map(|policy| policy.key().namespace).collect();
         let command =
             Subcommand::Export.with(changed.iter().map(|name| format!("namespace/{name}")));
         let command = command.with(["--output-dir", "deploy"]);
-        let command = with_accepted(command, outcomes, |name| !name.is_asked_once());
+        let command = with_accepted(command, outcomes, |name| {
+            !name.is_asked_once() || name == CheckName::Open
+        });
         report_advice(advice!["next: run ", command, ", and apply its files to the cluster"]);
     }
 }

@@ -10,9 +10,9 @@ use netenf_objects::Index;
 use netenf_policy::{Endpoint, Protocol};
 use netenf_proposals::lifecycle::{Resource, RuleWithEvidence, SingleRule, rules_with_evidence};
 use netenf_proposals::protection::{PodState, Protection};
-use netenf_proposals::render;
+use netenf_proposals::text::Subcommand;
+use netenf_proposals::{advice, render};
 
-use super::cluster::finding;
 use super::{Check, CheckName};
 use crate::boundary::closing_policies;
 use crate::evaluator::connection::{Call, CallEnds, Route, Via};
@@ -74,9 +74,14 @@ pub fn find_widened(
     }
 
     let message = "workloads that other policies have closed, and that the boundary would open";
-    let hint = "first protect each by its own policy, which the boundary leaves out; or accept with --accept open";
-    let check = finding(CheckName::Open, message, details)?;
-    Some(Check { hint: Some(hint.into()), ..check })
+    let flag = ["--direction", direction.name()];
+    let promote = Subcommand::Promote.with(["KIND/NAME"]).with(flag).in_namespace(&namespace);
+    let hint = advice![
+        "give each its own policy, which the boundary leaves out: run ",
+        promote,
+        ", and then again with --protect"
+    ];
+    Check::listing(CheckName::Open, message, details, hint)
 }
 
 /// The namespaces that the boundary admits, each with a port. Its own one is among them.

@@ -126,8 +126,6 @@ impl<'a> Group<'a> {
                 let coverage = coverage_of(store, &self.neighbors);
                 let mut more = boundary_checks::find_blind_spots(store, traffic, object, &coverage);
                 more.retain(|new| checks.iter().all(|known| known.message != new.message));
-                let protection = store.protection(namespace);
-                more.extend(preflight::find_widened(&traffic.index, object, &protection));
                 checks.extend(more);
             }
             if object.mode() == Some(Mode::Protect) {
@@ -141,6 +139,11 @@ impl<'a> Group<'a> {
                 } else if traffic.is_source_unread {
                     checks.push(unknown_source());
                 }
+            }
+            // A demotion returns a workload to a boundary that is in force already.
+            if is_for_all_pods(object) {
+                let protection = store.protection(namespace);
+                checks.extend(preflight::find_widened(&traffic.index, object, &protection));
             }
             preflight::accept_failures(checks, requirements);
         }

@@ -3,7 +3,10 @@
 use std::cell::LazyCell;
 
 use netenf_analysis::recorded_traffic::RecordedTraffic;
+use netenf_api::Mode;
 use netenf_loader::StateArgs;
+use netenf_proposals::boundary::Boundary;
+use netenf_proposals::lifecycle::Resource;
 use netenf_workflow::StoreView as _;
 use netenf_workflow::{
     self as workflow, DEFAULT_TRIAL, Level, NamespacePlan, Plan, PromoteRequest, Target,
@@ -65,6 +68,8 @@ pub fn protect(session: &Session, step: &Promotion<'_>) -> Result<Outcomes, Comm
         let reports = LazyCell::new(|| DenialReports::read(session.workspace()));
         for (namespace, outcome) in &mut outcomes {
             let Ok(outcome @ NamespacePlan { goes_back: false, .. }) = outcome else { continue };
+            outcome.has_only_monitored_boundary =
+                !step.targets.are_whole() && has_only_monitored_boundary(session, namespace);
             if outcome.is_refused() || !outcome.plan.operations.is_empty() {
                 outcome.plan.add_checks(namespace, reports.checks(), &request.requirements);
             }
@@ -143,4 +148,10 @@ fn plan_each(
         outcomes.extend(plan(&targets, &traffic));
     }
     Ok(outcomes)
+}
+
+fn has_only_monitored_boundary(session: &Session, namespace: &str) -> bool {
+    let policies = session.objects_in(namespace).filter_map(Resource::as_policy);
+    let modes = policies.filter_map(Boundary::of).map(|boundary| boundary.policy.spec.mode);
+    modes.max() == Some(Mode::Monitor)
 }
