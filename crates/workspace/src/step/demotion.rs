@@ -6,6 +6,7 @@
 use netenf_api::Mode;
 use netenf_objects::Index;
 use netenf_proposals::advice;
+use netenf_proposals::boundary::is_member;
 use netenf_proposals::lifecycle::{DemotionTarget, Resource, Stored};
 use netenf_proposals::protection::Scope;
 use netenf_workflow::{
@@ -19,8 +20,12 @@ use crate::session::Session;
 /// Demotes the policies of each target. One that is in monitor mode as wanted gets an empty plan.
 pub fn demote(session: &Session, targets: &[Target<'_>], to: DemotionTarget) -> Outcomes {
     session.accept_older_agent();
+    let must_change = |object: &Resource| match to {
+        DemotionTarget::Monitor => object.mode() == Some(Mode::Protect),
+        DemotionTarget::Proposal => object.as_policy().is_some(),
+    };
     let (groups, left_out): (Vec<_>, Vec<_>) =
-        targets.iter().map(|target| writable(session, *target)).unzip();
+        targets.iter().map(|target| writable(session, *target, must_change)).unzip();
     let plans = workflow::demote(session, &groups, to).into_iter().zip(left_out);
     let outcomes = plans.map(|(plan, left_out)| Ok(outcome(plan?, left_out)));
     targets.iter().map(|target| target.namespace.to_owned()).zip(outcomes).collect()
@@ -37,7 +42,8 @@ pub fn suspend(session: &Session, targets: &[Target<'_>], objects: Option<&Index
     });
 
     let outcomes = targets.iter().map(|target| {
-        let (selected, left_out) = writable(session, *target);
+        let (selected, left_out) =
+            writable(session, *target, |object| object.as_policy().is_some());
         let plan = workflow::suspend(session, &selected, index).map_err(Into::into);
         (target.namespace.to_owned(), plan.map(|plan| outcome(plan, left_out)))
     });
@@ -77,27 +83,42 @@ pub fn report_side_effects(
     }
 }
 
-/// The objects of `target` that can be written, and an error for each other policy. Writing a policy
-/// would lose its misspelt fields, which must not keep the other policies in force.
-fn writable<'a>(session: &'a Session, target: Target<'_>) -> (Vec<&'a Stored>, Vec<UserMessage>) {
+/// The objects of `target` that can be written, and an error for each other one that `must_change`.
+/// Writing a policy would lose its misspelt fields, which must not keep the other policies in force.
+fn writable<'a>(
+    session: &'a Session,
+    target: Target<'_>,
+    must_change: impl Fn(&Resource) -> bool,
+) -> (Vec<&'a Stored>, Vec<UserMessage>) {
     let selected = target.stored(session);
-    let (intact, misspelt): (Vec<&Stored>, Vec<&Stored>) = selected.iter().partition(|stored| {
-        !is_in_force(&stored.object) || stored.unknown_fields_in_spec().next().is_none()
-    });
+    let is_misspelt = |stored: &&Stored| {
+        stored.object.as_policy().is_some()
+            && stored.unknown_fields.iter().any(|path| path.split('.').next() != Some("status"))
+    };
+    let misspelt: Vec<_> = selected.iter().copied().filter(is_misspelt).collect();
+    // A boundary and its exceptions change together.
+    let changes_with = |stored: &Stored, other: &Stored| {
+        let [object, other] = [&stored.object, &other.object];
+        object.key() == other.key()
+            || (is_member(object) && is_member(other) && object.direction() == other.direction())
+    };
+    let cause = |stored: &Stored| misspelt.iter().find(|other| changes_with(stored, other));
+
+    let intact: Vec<_> =
+        selected.iter().copied().filter(|stored| cause(stored).is_none()).collect();
     // The store explains why it cannot change the only policies.
-    if !intact.iter().any(|stored| is_in_force(&stored.object)) {
+    if !intact.iter().any(|stored| must_change(&stored.object)) {
         return (selected, Vec::new());
     }
 
-    let errors = misspelt.iter().map(|stored| {
-        let fields = stored.unknown_fields.join(", ");
-        let text = format!(
-            "{} still protects, since it has unknown fields: {fields}",
-            stored.object.key()
-        );
-        Level::Error
-            .message(text)
-            .with_hint(format!("correct {}, and repeat the command", stored.location))
+    let unchanged = selected.iter().filter(|stored| must_change(&stored.object));
+    let errors = unchanged.filter_map(|stored| {
+        let Stored { unknown_fields, location, .. } = cause(stored)?;
+        let state = if is_in_force(&stored.object) { "still protects" } else { "is unchanged" };
+        let fields = unknown_fields.join(", ");
+        let text = format!("{} {state} because of unknown fields: {fields}", stored.object.key());
+        let hint = format!("correct {location}, and repeat the command");
+        Some(Level::Error.message(text).with_hint(hint))
     });
     (intact, errors.collect())
 }
