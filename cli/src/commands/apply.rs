@@ -135,7 +135,7 @@ pub(crate) fn run(global: &GlobalArgs, args: &Args) -> Result<Exit, CommandError
     gaps.extend(check::cluster_gaps(&derivation, &inputs, &policies, language, &objects));
     gaps.extend(recorded::find_blocked(global, &derivation, &objects)?);
     gaps.extend(check::secrets(&args.input, &inputs, (cluster, namespace))?);
-    args.input.refuse(&args.input.unaccepted(gaps), NOT_APPLIED)?;
+    args.input.refuse(&derivation, &args.input.unaccepted(gaps), NOT_APPLIED)?;
 
     summary::report_effect(&derivation, &policies);
     for document in inputs.manifests.objects.iter().filter(|object| order::is_other_hook(object)) {

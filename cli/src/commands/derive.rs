@@ -297,7 +297,7 @@ impl Args {
         if form == Form::Intent || gaps.iter().all(can_wait) {
             gaps::report_all(&gaps);
         } else {
-            let error = self.input.refuse(&gaps, "no policy was printed");
+            let error = self.input.refuse(derivation, &gaps, "no policy was printed");
             error.map_err(|error| self.with_hint_for_secrets(error, derivation))?;
         }
 
@@ -330,11 +330,11 @@ impl Args {
         }
 
         if has_native_files {
-            self.input.refuse(gaps, "the proposals are stored, but no default-deny")?;
+            self.input.refuse(derivation, gaps, "the proposals are stored, but no default-deny")?;
         } else if gaps.iter().all(|gap| gap.check.can_wait()) {
             gaps::report_all(gaps);
         } else {
-            self.input.refuse(gaps, "the stored proposals are incomplete")?;
+            self.input.refuse(derivation, gaps, "the stored proposals are incomplete")?;
         }
 
         if let Some(namespace) = derivation.managed_namespaces.first() {
@@ -379,6 +379,9 @@ impl Args {
         }
 
         let step = match self.form() {
+            Form::Intent if backend::intent::templates(derivation).is_empty() => {
+                "there is no intent to complete; answer any gap as it says, and leave out --form intent".to_owned()
+            }
             Form::Intent => {
                 "complete these intents, save them in a file, and add it with -f".to_owned()
             }

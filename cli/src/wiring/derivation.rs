@@ -6,7 +6,8 @@ use clap::ValueEnum;
 use netenf_api::Backend;
 use netenf_client::Connection;
 use netenf_derive::{
-    Binding, Derivation, Document, Documents, Hints, NoEnforcer, Options, Plugin, Policy, Symbol,
+    Binding, Derivation, Document, Documents, Edge, Hints, NoEnforcer, Options, Plugin, Policy,
+    Rule, Symbol,
 };
 use netenf_loader::{SourceArgs, plugin_parser};
 use netenf_objects::Object;
@@ -275,14 +276,39 @@ fn referenced_objects(inputs: &Inputs) -> ReferencedObjects {
     ReferencedObjects { base: cluster.chain(others).collect(), workloads }
 }
 
+/// The connections of intents that the policies of others deny. A boundary leaves their pods out, so
+/// it has no rule for these.
+fn denied_intents<'a>(derivation: &'a Derivation<'a>, inputs: &Inputs) -> BTreeSet<String> {
+    let closed = derivation.applications.iter().flat_map(|application| &application.closed);
+    let closing: BTreeSet<_> = closed.map(|pods| pods.policy.key()).collect();
+    if closing.is_empty() {
+        return BTreeSet::new();
+    }
+
+    let documents = inputs.cluster.objects.iter().chain(&inputs.manifests.objects);
+    let others = documents.filter(|document| {
+        document.kind().ends_with("NetworkPolicy")
+            && closing.contains(&(&*document.namespace, document.name()))
+    });
+    let others = others.map(|document| {
+        let mut value = document.value.clone();
+        value["metadata"]["namespace"] = (*document.namespace).into();
+        value
+    });
+
+    let others = Vec::from_iter(others);
+    let denied = still_blocked(derivation, inputs, &[], &others, netenf_api::Mode::Protect);
+    denied.into_iter().filter(|edge| edge.has_rule(Rule::Intent)).map(Edge::to_string).collect()
+}
+
 /// The declared connections that `objects`, which were written for `policies`, deny all the same.
-fn still_blocked(
-    derivation: &Derivation<'_>,
+fn still_blocked<'a>(
+    derivation: &'a Derivation<'a>,
     inputs: &Inputs,
-    policies: &[Policy<'_>],
+    policies: &[Policy<'a>],
     objects: &[Value],
     mode: netenf_api::Mode,
-) -> BTreeSet<String> {
+) -> Vec<&'a Edge> {
     let parsed = objects
         .iter()
         .filter_map(|object| parse_object(object["kind"].as_str()?, object.clone()).ok());
@@ -292,13 +318,7 @@ fn still_blocked(
         ..super::StateArgs::default()
     };
     let written = LoadedPolicies::of(parsed.collect(), referenced_objects(inputs), &state);
-    let blocked = netenf_derive::verdicts::still_blocked(
-        derivation,
-        policies,
-        &written.for_expected_pods(),
-        mode,
-    );
-    blocked.into_iter().map(ToString::to_string).collect()
+    netenf_derive::verdicts::still_blocked(derivation, policies, &written.for_expected_pods(), mode)
 }
 
 /// Whether the cluster's agent enforces Istio's policies, and so no derived ones.

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use clap::ValueEnum;
 use netenf_api::Mode;
+use netenf_derive::backend::intent;
 use netenf_derive::{Derivation, EdgeEnd, Finding, FindingKind, Policy, Risk};
 use serde_json::Value;
 
-use super::{DeriveArgs, Inputs, still_blocked};
+use super::{DeriveArgs, Inputs, denied_intents, still_blocked};
 use crate::error::CommandError;
 use crate::output::{escaped_line, list_some, pluralize, report};
 use crate::typed_command;
@@ -75,11 +76,19 @@ pub(crate) fn find(
         gaps.extend(Gap::listing(Check::Uncovered, "these name public hosts", callers, answer));
     }
 
+    gaps.extend(Gap::listing(
+        Check::Uncovered,
+        "other policies deny these, and a boundary never opens their pods",
+        denied_intents(derivation, inputs),
+        "add the rules to those policies",
+    ));
+
     if !objects.is_empty() {
+        let blocked = still_blocked(derivation, inputs, policies, objects, mode);
         gaps.extend(Gap::listing(
             Check::Blocked,
             "the derived policies deny",
-            still_blocked(derivation, inputs, policies, objects, mode),
+            blocked.iter().map(ToString::to_string).collect::<BTreeSet<_>>(),
             "add what is on their way, such as a waypoint or a Service's address, with -f or --cluster-state",
         ));
     }
@@ -156,7 +165,12 @@ impl DeriveArgs {
     }
 
     /// Prints the `gaps`, and fails if there are any. `result` says what then does not happen.
-    pub(crate) fn refuse(&self, gaps: &[Gap], result: &str) -> Result<(), CommandError> {
+    pub(crate) fn refuse(
+        &self,
+        derivation: &Derivation<'_>,
+        gaps: &[Gap],
+        result: &str,
+    ) -> Result<(), CommandError> {
         if gaps.is_empty() {
             return Ok(());
         }
@@ -165,7 +179,8 @@ impl DeriveArgs {
         let count = pluralize(gaps.len(), "gap");
         let mut error = CommandError::negative(format!("{result} because of {count}"));
         let checks: BTreeSet<_> = gaps.iter().map(|gap| gap.check).collect();
-        if gaps.iter().any(|gap| gap.text.contains("intent")) {
+        let needs_intent = gaps.iter().any(|gap| gap.text.contains("intent"));
+        if needs_intent && !intent::templates(derivation).is_empty() {
             error = error.with_hint("derive --form intent prints the intents to complete");
         }
         if !self.is_for_applications() && checks.contains(&Check::Uncovered) {

@@ -58,10 +58,10 @@ fn remove_answered(compiler: &mut Compiler<'_, '_>) {
     let Compiler { findings, edges, ignored, .. } = compiler;
     findings.retain(|finding| {
         let Some((id, symbol)) = &finding.answer else { return true };
-        let ends = [EdgeEnd::Workload(id.clone()), EdgeEnd::Symbol(*symbol)];
-        let mut intended = edges.iter().filter(|((client, server, _), _)| {
-            ends.contains(client) && ends.contains(server) && client != server
-        });
+        let workload = EdgeEnd::Workload(id.clone());
+        let peer = EdgeEnd::Symbol(*symbol);
+        let ends = if *symbol == Symbol::Nodes { (&peer, &workload) } else { (&workload, &peer) };
+        let mut intended = edges.iter().filter(|((client, server, _), _)| (client, server) == ends);
         !ignored.contains(&(id.clone(), symbol.name().to_owned()))
             && !intended
                 .any(|(_, evidence)| evidence.iter().any(|place| place.rule == Rule::Intent))

@@ -85,7 +85,7 @@ pub(super) fn find_misnamed(compiler: &Compiler<'_, '_>, ingress: &Document) -> 
     let flag = Symbol::IngressController.flag();
     let network = if controller.is_host_network { " from the host's network" } else { "" };
     let message = format!(
-        "{} serves it{network}, and {flag} does not match that; leave out the flag",
+        "{} serves it{network}, and {flag} does not match that; leave out the flag, or repeat it for this controller",
         describe(&controller.id)
     );
     Some(Finding::new(FindingKind::Undeclared, ingress.describe(), message))
