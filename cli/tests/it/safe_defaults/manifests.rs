@@ -228,6 +228,23 @@ fn the_boundary_leaves_out_what_another_policy_has_closed(
     assert!(!works("sales/crm", "api:8080"));
 }
 
+#[rstest]
+#[case::denied("namespace/sales:5432", 1)]
+#[case::allowed("deployment/api:5432", 0)]
+fn an_intent_that_another_policy_denies_is_a_gap(#[case] client: &str, #[case] code: i32) {
+    let environment = desk();
+    let intent = format!(
+        "{{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: NetworkIntent, \
+         metadata: {{name: db, namespace: desk}}, spec: {{workload: deployment/db, from: ['{client}']}}}}"
+    );
+    environment.write("intent.yaml", intent);
+
+    let run = environment.run(&format!("{DERIVE} -f own.yaml -f intent.yaml"));
+
+    assert_eq!(run.code, code, "{run}");
+    assert_eq!(run.stderr.contains("other policies deny these"), code == 1, "{run}");
+}
+
 #[test]
 fn narrow_policies_of_an_earlier_run_get_no_boundary() {
     let environment = desk();
@@ -262,6 +279,8 @@ fn a_change_that_opens_a_workload_is_a_high_finding(#[case] edit: Option<(&str, 
     let finding = &report["findings"][0];
     assert_eq!(finding["severity"], "high");
     assert_eq!(finding["message"], "the change opens the ingress of desk/deployment/db");
+    let sarif: Value = environment.run_ok("audit -f new --base old -o sarif").parse().unwrap();
+    assert!(sarif["runs"][0]["results"][0]["partialFingerprints"]["netenf/v1"].is_string());
     assert_eq!(environment.run("audit -f new --base old --fail-on high").code, 1);
     assert_eq!(environment.run("audit -f old --base new --fail-on high").code, 0);
 }

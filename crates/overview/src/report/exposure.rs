@@ -34,22 +34,25 @@ impl Overview {
     /// has become unknown count as not evaluated.
     pub(super) fn add_opened(&mut self, base: &[Exposure]) {
         let before: BTreeMap<_, _> = base.iter().map(|old| (&old.workload, old)).collect();
-        let same_namespace =
-            |one: &Exposure, next: &Exposure| one.workload.namespace == next.workload.namespace;
+        let same_namespace = |previous: &Exposure, next: &Exposure| {
+            previous.workload.namespace == next.workload.namespace
+        };
 
         for current in self.exposures.chunk_by(same_namespace) {
             let namespace = &current[0].workload.namespace;
             for direction in [Direction::Ingress, Direction::Egress] {
                 let is_protected = |old: &Exposure| old.posture(direction) == Posture::Protected;
                 // A renamed workload may have left its policy behind.
-                let has_lost_one = base.iter().any(|old| {
+                let has_lost_protected_workload = base.iter().any(|old| {
                     old.workload.namespace == *namespace
                         && is_protected(old)
                         && current.iter().all(|new| new.workload != old.workload)
                 });
                 let weakened = current.iter().filter(|new| {
                     !is_protected(new)
-                        && before.get(&new.workload).map_or(has_lost_one, |old| is_protected(old))
+                        && before
+                            .get(&new.workload)
+                            .map_or(has_lost_protected_workload, |old| is_protected(old))
                 });
                 let (unknown, open): (Vec<_>, Vec<_>) =
                     weakened.partition(|new| new.posture(direction) == Posture::Unknown);
@@ -70,6 +73,7 @@ impl Overview {
 fn finding(open: &[&Exposure], direction: Direction) -> Finding {
     let name = open[0].workload.namespace.to_string();
     let side = direction.name();
+    let identity = vec![format!("{} {name} {side}", Check::Opened.name())];
     Finding {
         check: Check::Opened,
         severity: Severity::High,
@@ -83,7 +87,7 @@ fn finding(open: &[&Exposure], direction: Direction) -> Finding {
         file: None,
         environments: Vec::new(),
         workloads: Vec::new(),
-        identity: Vec::new(),
+        identity,
     }
 }
 
