@@ -37,7 +37,7 @@ pub fn suspend(
         let mut policy = stored.object.clone();
         if let Some(other) = isolated.get(&policy.key()) {
             let text = format!(
-                "{} stays in force, because without its rules {other} would cut its pods off",
+                "{} stays in force, because {other} also isolates its pods, and would block what only these rules allow",
                 policy.key()
             );
             plan.follow_ups.push(

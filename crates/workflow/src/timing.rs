@@ -107,12 +107,12 @@ pub fn is_before_its_rule(policy: &WorkloadNetworkPolicy, violation: &Violation)
     // A rule of monitor mode counts at once, but the network may still have the rules from before a demotion.
     let is_loading = violation.is_unexpected() && limit.is_some();
     let delay = if is_loading { LOADING_TIME } else { SignedDuration::ZERO };
-    let is_later = |time: &Time| violation.last_seen.0.duration_since(time.0) <= delay;
+    let was_not_loaded = |time: &Time| violation.last_seen.0.duration_since(time.0) <= delay;
     violation.reason != ViolationReason::DeniedByPolicy
         && limit.is_none_or(|limit| violation.last_seen.0 <= limit)
-        && rules(policy)
-            .iter()
-            .any(|rule| rule.effective_at.as_ref().is_some_and(is_later) && is_for(rule, violation))
+        && rules(policy).iter().any(|rule| {
+            rule.effective_at.as_ref().is_some_and(was_not_loaded) && is_for(rule, violation)
+        })
 }
 
 impl Successes {

@@ -62,7 +62,11 @@ impl Args {
             let kind = unassigned.subject.kind.as_deref();
             kind.is_none_or(|kind| kind == "Pods" || kind == "Pod")
         };
-        if index.is_empty() && outcome.unassigned.iter().any(lacks_workload) {
+        // Without labels, even a known workload gets no proposal.
+        let has_no_result = outcome.proposal_count == 0 && outcome.funnel.uncovered > 0;
+        let lacks_labels =
+            has_no_result && outcome.edges.iter().all(|edge| edge.source.labels.is_none());
+        if index.is_empty() && (lacks_labels || outcome.unassigned.iter().any(lacks_workload)) {
             report(&format!(
                 "hint: the recording lacks the workload or the labels of some pods; export the cluster's objects:\n      \
                  {} > state.yaml\n      and learn again with --cluster-state state.yaml{learn_again}",

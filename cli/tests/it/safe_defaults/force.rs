@@ -311,9 +311,70 @@ fn an_export_stops_while_the_boundary_of_an_application_keeps_its_workload_open(
 }
 
 #[rstest]
-fn a_misspelt_field_keeps_no_other_policy_in_force(#[values("", "--suspend")] flag: &str) {
+fn a_workload_that_returns_to_the_boundary_stops_the_export_if_that_opens_it(
+    #[values("demote", "demote --to proposal", "rollback")] way_back: &str,
+) {
+    let desk = desk();
+    desk.write("state/own.yaml", desk.read("own.yaml"));
+    learn(&desk, "flows.csv");
+    run_ok(&desk, "promote namespace/desk");
+    let advice = "promote KIND/NAME --direction ingress";
+    assert_refused(&desk, "promote namespace/desk --protect", advice);
+
+    let promote = "promote deployment/db --direction ingress -n desk";
+    run_ok(&desk, promote);
+    let next = run(&desk, &format!("{promote} --protect --accept unseen,open")).stderr;
+    assert!(
+        next.contains("does not block yet; run kubectl netenf promote namespace/desk"),
+        "{next}"
+    );
+    run_ok(&desk, "promote namespace/desk --protect");
+    run_ok(&desk, "export");
+
+    desk.run_ok(&format!("{way_back} deployment-db-ingress -n desk --dir p"));
+    assert_refused(&desk, "export", "that the boundary would open");
+    run_ok(&desk, "export --accept open");
+}
+
+#[test]
+fn a_demotion_says_that_the_boundary_opens_its_workload() {
+    let desk = desk();
+    desk.write("state/own.yaml", desk.read("own.yaml"));
+    learn(&desk, "flows.csv");
+    for target in ["deployment-db-ingress -n desk", "namespace/desk --scope namespace"] {
+        run_ok(&desk, &format!("promote {target}"));
+        run_ok(&desk, &format!("promote {target} --protect --accept unseen,open"));
+    }
+
+    let run = run(&desk, "demote deployment-db-ingress -n desk");
+    assert!(run.stderr.contains("allows what NetworkPolicy desk/db does not"), "{run}");
+}
+
+#[rstest]
+fn a_misspelt_boundary_keeps_no_other_boundary_in_force(#[values("", "--suspend")] flag: &str) {
+    let desk = desk();
+    learn(&desk, "flows.csv");
+    for direction in ["ingress", "egress"] {
+        run_ok(&desk, &format!("promote namespace/desk --direction {direction}"));
+    }
+    run_ok(&desk, "promote namespace/desk --protect --accept unseen");
+    let egress = "p/desk/namespace-boundary-egress.policy.yaml";
+    desk.write(egress, desk.read(egress).replacen("- to:", "- too:", 1));
+
+    let run = desk.run(&format!("demote namespace/desk --dir p {flag}"));
+
+    assert_eq!(run.code, 1, "{run}");
+    assert!(run.stderr.contains("namespace-boundary-egress still protects"), "{run}");
+    assert!(is_allowed(&desk, "--from sales/crm --to api:8080"));
+}
+
+#[rstest]
+fn a_misspelt_field_keeps_no_other_policy_in_force(
+    #[values("", "--suspend")] flag: &str,
+    #[values(("- from:", "- form:"), ("  labels:", "  lables:"))] typo: (&str, &str),
+) {
     let desk = protected();
-    let misspelt = desk.read(DATABASE_POLICY).replacen("- from:", "- form:", 1);
+    let misspelt = desk.read(DATABASE_POLICY).replacen(typo.0, typo.1, 1);
     desk.write(DATABASE_POLICY, &misspelt);
 
     let run = desk.run(&format!("demote namespace/desk --dir p {flag}"));
@@ -410,4 +471,10 @@ fn the_boundary_of_the_shop_needs_one_answer_and_no_override() {
     demo.run_ok("allow c439ee66b --dir p");
     demo.run_ok("promote namespace/shop --protect --dir p");
     demo.run_ok("export --dir p");
+}
+
+#[test]
+fn learning_without_labels_asks_for_the_objects() {
+    let run = desk().run("learn --input-file flows.csv --dir p");
+    assert!(run.stderr.contains("learn again with --cluster-state"), "{run}");
 }

@@ -10,6 +10,7 @@ use netenf_policy::{Endpoint, Policy};
 use netenf_proposals::advice;
 use netenf_proposals::text::Subcommand;
 
+use super::cluster::finding;
 use super::{Certainty, Check, CheckName, DeclaredConnection};
 use crate::endpoint::EndpointPattern;
 use crate::query::qualified_name;
@@ -70,8 +71,13 @@ impl UnreadAddresses {
     pub(super) fn check(&self, policy: &Policy) -> Option<Check> {
         let message = "settings that may hold an address, and that were not read";
         let allow = Subcommand::Allow.with(["--from", "CLIENT", "--to", "SERVER:PORT"]);
-        let hint = advice!["allow each server that has no rule yet with ", allow];
-        Check::listing(CheckName::Secrets, message, self.0.restricted_by(policy), hint)
+        let hint = advice![
+            "to check them, add their manifests to --cluster-state; or give each server a rule with ",
+            allow,
+            ", and then add --accept secrets"
+        ];
+        let check = finding(CheckName::Secrets, message, self.0.restricted_by(policy))?;
+        Some(Check { hint: Some(hint), ..check })
     }
 }
 
