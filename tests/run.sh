@@ -3,6 +3,7 @@
 #
 # Builds and runs groups of tests: unit and cli, which need only Rust and gcc; slow and extra, which are those of their
 # tests that take long or need more; lint, cluster, packets, e2e, kernel, interop, schemas, fuzz and oldest.
+# Beside cluster, slow also has the long tests on API servers.
 # docs/testing.md says what each covers. Prints a line for each step with its time and CPU time, the output of those that
 # fail, and at the end the slowest and the skipped tests. The output of all steps is in target/test-logs.
 # With --continue, the last run's output stays there, and its tests count in the summary.

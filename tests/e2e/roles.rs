@@ -49,13 +49,17 @@ fn each_step_needs_its_role_and_protection_ends_without_a_confirmation() {
 /// Checks that the command fails for each role before `first`, and prints `expected` for that one.
 #[track_caller]
 fn run_from(first: &str, words: &str, expected: &str) {
-    let start = |role: &str| {
+    let start = |role: &str, words: &str| {
         Background::start(
             Cluster::shared().admin().plugin(&format!("--as roles-{role} -n roles {words}")),
         )
     };
+
+    // These roles cannot read the FlowSource. That check would stop them before they write.
+    let is_checked = words.contains("--protect") || words.starts_with("confirm");
+    let unchecked = if is_checked { &format!("{words} --accept source") } else { words };
     for role in ROLES.into_iter().take_while(|role| *role != first) {
-        start(role).ends(3, &["Role"]);
+        start(role, unchecked).ends(3, &["Role"]);
     }
-    start(first).ends(0, &[expected]);
+    start(first, words).ends(0, &[expected]);
 }

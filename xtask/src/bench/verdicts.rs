@@ -18,7 +18,8 @@ pub(super) const WORKLOADS: [usize; 2] = [1_000, 10_000];
 const POLICIES: [(&str, usize); 2] = [("few.json", 10), ("many.json", 1_000)];
 
 const PREFLIGHT: &str = "promote --all -A --protect --dry-run \
-    --accept window,new-rules,enforcer,dns,traffic,monitor --deny-uncovered all";
+    --accept window,new-rules,enforcer,dns,traffic,monitor,open,blocked,restart,unseen \
+    --deny-uncovered all";
 
 /// The commands, in two parts. The first command only reads the cluster-wide policies.
 pub(super) const COMMANDS: [(&str, [&str; 2]); 4] = [

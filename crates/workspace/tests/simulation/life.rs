@@ -99,8 +99,8 @@ pub(crate) struct Life {
     recent: Vec<Observation>,
     /// The calls whose flows the agent has had time to write, and those that no flow shows.
     seen: BTreeSet<Call>,
-    /// The calls that have a flow.
-    made: BTreeSet<Call>,
+    /// The calls that have a flow which passed.
+    passed: BTreeSet<Call>,
     /// The dropped calls since the agent last caught up.
     dropped: BTreeSet<Call>,
     /// The calls that were made before their policies existed, which learning allows.
@@ -165,7 +165,7 @@ impl Life {
             person: Person { known: seen.clone(), ..Person::default() },
             recent: Vec::new(),
             seen,
-            made: BTreeSet::new(),
+            passed: BTreeSet::new(),
             dropped: BTreeSet::new(),
             learned: BTreeSet::new(),
             asked_at_one_end: BTreeSet::new(),
@@ -234,12 +234,13 @@ impl Life {
         let denial = self.store.network.denial(call, now - self.setup.loading_time);
         if denial.is_some() {
             self.dropped.insert(call);
+        } else {
+            self.passed.insert(call);
         }
         if matches!((call.client, call.server), (Host::Pod(_), Host::Pod(_))) && denial.is_none() {
             self.learn(call);
         }
         self.person.known.insert(call);
-        self.made.insert(call);
         let flow = flow(self.setup.plugin, call, denial, now);
         self.recent.push(flow.clone());
         self.agent.arriving.push(flow);

@@ -226,13 +226,15 @@ fn the_guarantees_hold_while_tightening_if(
 #[case::a_job_runs_on_the_way_back(Setup { loading_time: 14, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Protect, Choose(Namespace, None), Open("web", Opening::Demote), Call(MIGRATION), Choose(Workload, None)])]
 #[case::a_rule_of_a_second_trial_is_loaded_late(Setup { loading_time: 38, ..CILIUM }, &[BOUNDARY, Choose(Namespace, Some(Egress)), Prune, Demote, Call(WEB_TO_OUTSIDE), Protect, Call(WEB_TO_OUTSIDE)])]
 #[case::a_release_comes_while_tightening(ISTIO, &[BOUNDARY, Prune, Choose(Workload, None), Deploy(Release::Component, Whole)])]
-#[case::a_call_is_dropped_just_after_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, Some(Egress)), Protect, Demote, Call(CROSSING_CALLS[1]), Choose(Namespace, None)])]
-#[case::a_tightening_is_demoted_at_once(CILIUM, &[BOUNDARY, Prune, Choose(Workload, None), Protect, Demote])]
+#[case::a_call_follows_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, Some(Egress)), Protect, Demote, Call(CROSSING_CALLS[1]), Choose(Namespace, None)])]
+#[case::a_tightening_is_demoted(CILIUM, &[BOUNDARY, Prune, Choose(Workload, None), Protect, Demote])]
 #[case::an_ingress_controller_is_admitted_late(Setup { loading_time: 20, ..CILIUM }, &[BOUNDARY, Protect, Wait(30), Call(INGRESS_TO_WEB), Wait(1), Follow, Call(INGRESS_TO_WEB)])]
 #[case::a_folder_admits_an_ingress_controller_late(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Protect, Call(INGRESS_TO_WEB), Choose(Namespace, Some(Egress)), Follow, Call(INGRESS_TO_WEB)])]
 #[case::a_boundary_follows_a_drop_and_a_demotion(CILIUM, &[Protect, Call(CROSSING_CALLS[1]), Wait(10), Demote, Choose(Namespace, None)])]
 #[case::a_hidden_client_returns_before_the_tightening(CALICO, &[BOUNDARY, Protect, Visitors(1), Prune, Choose(Workload, None)])]
 #[case::a_call_was_learned_at_the_end_that_stays_narrow(FOLDER, &[BOUNDARY, Choose(Namespace, Some(Egress)), Choose(Workload, Some(Ingress)), Call(CALLS[9]), Choose(Workload, None), Choose(Namespace, Some(Ingress))])]
+#[case::a_folder_goes_back_after_a_drop(FOLDER, &[BOUNDARY, Choose(Workload, None), Protect, Call(CROSSING_CALLS[0]), Choose(Namespace, None), Demote])]
+#[case::a_late_drop_is_followed_by_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Protect, Choose(Namespace, None), Call(CALLS[9]), Demote])]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

@@ -6,8 +6,8 @@ use std::net::IpAddr;
 use netenf_analysis::query::qualified_name;
 use netenf_loader::StateArgs;
 use netenf_workflow::{AcknowledgeRequest, AllowBy, Connection, ConnectionRef, Plan};
-use netenf_workspace::Session;
 use netenf_workspace::step::{self, Allowance, Connections};
+use netenf_workspace::{CommandError, Session};
 
 use crate::world::{Call, DECLARED_NAME, Host, WEB_TO_OUTSIDE, account, workload};
 
@@ -46,8 +46,8 @@ impl Person {
         calls.retain(|call| call.is_needed == is_needed);
         self.answered.extend(calls.iter().map(|call| (*call, id.clone())));
 
-        let chosen = [ConnectionRef::Id(id)];
         let plan = if is_needed {
+            let chosen = [ConnectionRef::Id(id)];
             let networks: Vec<_> =
                 calls.iter().map(|call| IpAddr::from(call.server.address()).into()).collect();
             let by = match connection.opening().flags() {
@@ -63,12 +63,7 @@ impl Person {
             )
         } else {
             self.blocked.push(connection.clone());
-            let request = AcknowledgeRequest {
-                connections: Some(&chosen),
-                reason: Some("unwanted"),
-                ..AcknowledgeRequest::default()
-            };
-            step::acknowledge(session, &request, objects)
+            acknowledge(session, objects, connection)
         };
         plan.unwrap_or_else(|error| panic!("advice ends: {connection}: {}", error.text()))
     }
@@ -81,7 +76,7 @@ impl Person {
         connection: &Connection,
         undated: Option<Call>,
     ) -> Option<Call> {
-        if !connection.opening().scope().contains("a call that works") {
+        if !is_unexpected(connection) {
             return None;
         }
 
@@ -94,6 +89,26 @@ impl Person {
     pub(crate) fn has_answered(&self, call: Call) -> bool {
         self.answered.iter().any(|(known, _)| *known == call)
     }
+}
+
+/// Whether the row says that the enforcer has denied what a rule allows.
+pub(crate) fn is_unexpected(connection: &Connection) -> bool {
+    connection.opening().scope().contains("a call that works")
+}
+
+/// Runs `ack` for the row.
+pub(crate) fn acknowledge(
+    session: &Session,
+    objects: &StateArgs,
+    connection: &Connection,
+) -> Result<Plan, CommandError> {
+    let chosen = [ConnectionRef::Id(connection.id().to_owned())];
+    let request = AcknowledgeRequest {
+        connections: Some(&chosen),
+        reason: Some("unwanted"),
+        ..AcknowledgeRequest::default()
+    };
+    step::acknowledge(session, &request, objects)
 }
 
 /// Whether a reader recognizes `call` in the row. A row about two namespaces stands only for the

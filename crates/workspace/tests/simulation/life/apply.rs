@@ -14,6 +14,10 @@ impl Life {
         if self.setup.is_folder || self.setup.plugin == Plugin::Istio {
             return;
         }
+        // `derive` writes no boundary beside policies in force, which the world's objects lack.
+        if scope == Scope::Application && !self.store.native.is_empty() {
+            return;
+        }
         self.wait(10);
 
         let names = DEPLOYMENTS.into_iter().chain(["backup", "queue"]);
@@ -38,13 +42,15 @@ impl Life {
         for call in self.working_calls().into_iter().filter(|call| is_denied(*call)) {
             let is_named = rows.iter().any(|row| stands_for(row, call));
             // Manifests replace what the running workloads declare, such as an idle pool.
-            let is_recorded = self.made.contains(&call);
+            let is_recorded = self.passed.contains(&call);
             assert!(
                 is_named || !is_recorded || self.has_blocked(call),
                 "asked before cut: apply cuts {call:?}"
             );
         }
-        for row in &rows {
+
+        // A rule that only another policy has, such as that of a hook, does not count for `apply`.
+        for row in rows.iter().filter(|_| self.store.native.is_empty()) {
             let mut calls = self.person.known.iter().copied();
             let is_true = calls.any(|call| stands_for(row, call) && is_denied(call));
             assert!(is_true, "no false alarm: apply does not cut {row}");

@@ -10,6 +10,7 @@ use netenf_workspace::{Location, Reporter, Session, Workspace};
 
 use super::Life;
 use crate::cluster::Snapshot;
+use crate::person::{acknowledge, is_unexpected};
 use crate::world::{INGRESS_TO_WEB, NAMESPACE, time};
 
 /// The namespace as a whole.
@@ -83,6 +84,13 @@ impl Life {
 
     /// Lets the person answer a question, which may be about the manifests in `objects`.
     pub(super) fn answer(&mut self, connection: &Connection, objects: &StateArgs) {
+        // Only a call in protect mode clears such a row by itself.
+        if is_unexpected(connection) && self.store.native.is_empty() {
+            let command = self.command();
+            let plan = acknowledge(&command.session, objects, connection).unwrap();
+            return self.write(command, plan);
+        }
+
         // A folder does not store when its boundary has admitted an ingress controller.
         let undated = self.setup.is_folder.then_some(INGRESS_TO_WEB);
         if let Some(call) = self.person.call_to_repeat(connection, undated) {
