@@ -235,6 +235,7 @@ fn the_guarantees_hold_while_tightening_if(
 #[case::a_call_was_learned_at_the_end_that_stays_narrow(FOLDER, &[BOUNDARY, Choose(Namespace, Some(Egress)), Choose(Workload, Some(Ingress)), Call(CALLS[9]), Choose(Workload, None), Choose(Namespace, Some(Ingress))])]
 #[case::a_folder_goes_back_after_a_drop(FOLDER, &[BOUNDARY, Choose(Workload, None), Protect, Call(CROSSING_CALLS[0]), Choose(Namespace, None), Demote])]
 #[case::a_late_drop_is_followed_by_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Protect, Choose(Namespace, None), Call(CALLS[9]), Demote])]
+#[case::two_hooks_ran_before_apply(CILIUM, &[Deploy(RELEASES[0], Whole), Deploy(RELEASES[1], Whole), Apply(DERIVED_SCOPES[1])])]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

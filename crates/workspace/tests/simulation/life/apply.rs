@@ -6,7 +6,7 @@ use netenf_workspace::step;
 
 use super::Life;
 use crate::person::stands_for;
-use crate::world::{DEPLOYMENTS, NAMESPACE, Plugin};
+use crate::world::{Call, DEPLOYMENTS, Host, NAMESPACE, Plugin};
 
 impl Life {
     /// `apply` names each working call that it would cut, and no other. The person leaves it at that.
@@ -40,7 +40,13 @@ impl Life {
         let network = self.store.network.with(written, self.store.now);
         let is_denied = |call| network.denial(call, i64::MAX).is_some();
         for call in self.working_calls().into_iter().filter(|call| is_denied(*call)) {
-            let is_named = rows.iter().any(|row| stands_for(row, call));
+            // The Jobs of two hooks have the same labels, and share a row.
+            let mut alike = vec![call];
+            if matches!(call.client, Host::Pod("seed-1" | "seed-2")) {
+                let hooks = ["seed-1", "seed-2"];
+                alike.extend(hooks.map(|name| Call { client: Host::Pod(name), ..call }));
+            }
+            let is_named = rows.iter().any(|row| alike.iter().any(|call| stands_for(row, *call)));
             // Manifests replace what the running workloads declare, such as an idle pool.
             let is_recorded = self.passed.contains(&call);
             assert!(
