@@ -208,15 +208,15 @@ const OWNER: &str = "{apiVersion: networkenforcer.kubewarden.io/v1alpha1, kind: 
 /// foreign ones stay in force.
 #[rstest]
 #[case::written_by_the_agent(OWNER, "", 1)]
-#[case::exported("", "matchLabels: {app: web}", 1)]
+#[case::exported("", "networkenforcer.kubewarden.io/exported: 'true'", 1)]
 #[case::foreign("", "", 0)]
 fn ignores_the_native_copy_of_a_monitored_policy(
     #[case] owner: &str,
-    #[case] selector: &str,
+    #[case] label: &str,
     #[case] expected: usize,
 ) {
-    let selector = format!("podSelector: {{{selector}}}");
-    let index = read(&OPEN.replace("OWNER", owner).replace("podSelector: {}", &selector));
+    let metadata = format!("metadata: {{labels: {{{label}}}, ");
+    let index = read(&OPEN.replace("OWNER", owner).replace("metadata: {", &metadata));
     let edges = [edge(pod("web"), pod("db"), 5432)];
     assert_eq!(find_denied_traffic(&index, &[egress(&json!([]))], &edges).len(), expected);
 }
