@@ -236,6 +236,7 @@ fn the_guarantees_hold_while_tightening_if(
 #[case::a_folder_goes_back_after_a_drop(FOLDER, &[BOUNDARY, Choose(Workload, None), Protect, Call(CROSSING_CALLS[0]), Choose(Namespace, None), Demote])]
 #[case::a_late_drop_is_followed_by_a_demotion(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Protect, Choose(Namespace, None), Call(CALLS[9]), Demote])]
 #[case::two_hooks_ran_before_apply(CILIUM, &[Deploy(RELEASES[0], Whole), Deploy(RELEASES[1], Whole), Apply(DERIVED_SCOPES[1])])]
+#[case::a_late_drop_is_followed_by_a_tightening(Setup { loading_time: 2, ..FOLDER }, &[BOUNDARY, Choose(Workload, None), Open("web", Opening::Suspend), Choose(Namespace, None), Call(WEB_TO_RECORDS), Demote, Choose(Workload, None)])]
 fn the_guarantees_hold_if(#[case] setup: Setup, #[case] events: &[Event]) {
     Life::run(setup, events);
 }

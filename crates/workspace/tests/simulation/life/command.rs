@@ -86,6 +86,8 @@ impl Life {
     pub(super) fn answer(&mut self, connection: &Connection, objects: &StateArgs) {
         // Only a call in protect mode clears such a row by itself.
         if is_unexpected(connection) && self.store.native.is_empty() {
+            self.person.asked.push(connection.clone());
+            self.person.blocked.push(connection.clone());
             let command = self.command();
             let plan = acknowledge(&command.session, objects, connection).unwrap();
             return self.write(command, plan);
